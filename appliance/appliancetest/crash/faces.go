@@ -11,10 +11,11 @@ import (
 	"gatehouse/store/audit"
 )
 
-// face follows who has a face on file. All selfies of a run show one person, and
-// each session is of another name: while the face is on file under one, nobody
-// else is approved with it, whatever was killed and started meanwhile, and
-// however close two decisions are.
+// face follows which customers have a face on file. All selfies of a run show one
+// person, and each session is of another name: while one customer has the face,
+// nobody else is approved with it, whatever was killed and started meanwhile, and
+// however close two decisions are. Who was not approved is no customer, and hinders
+// nobody once the customer is erased.
 func (l *log) face(leaf *audit.Leaf) {
 	switch leaf.Action {
 	case audit.DecisionMake:
@@ -22,15 +23,16 @@ func (l *log) face(leaf *audit.Leaf) {
 		if l.faces[leaf.SubjectRef] {
 			others--
 		}
-		switch outcome := leaf.Data["outcome"]; {
-		case others == 0:
-		case outcome == string(api.SessionStateApproved):
-			l.report.broken(Missed, "session %s was approved, and the face was on file under %d other names", leaf.Object.ID, others)
-		default:
+		approved := leaf.Data["outcome"] == string(api.SessionStateApproved)
+		switch {
+		case approved && others > 0:
+			l.report.broken(Missed, "session %s was approved, and %d other customers had the face", leaf.Object.ID, others)
+		case others > 0:
 			l.report.duplicate()
 		}
-	case audit.TemplateEnrol:
-		l.faces[leaf.SubjectRef] = true
+		if approved {
+			l.faces[leaf.SubjectRef] = true
+		}
 	case audit.SubjectEraseRestrict:
 		delete(l.faces, leaf.SubjectRef)
 	}

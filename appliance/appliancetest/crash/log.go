@@ -31,7 +31,7 @@ type log struct {
 	heads  []*audit.Checkpoint
 	mono   audit.Time
 	events map[event]int
-	faces  map[string]bool // subjects who have one on file
+	faces  map[string]bool // customers who have one on file
 	random *rand.Rand
 }
 
