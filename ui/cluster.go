@@ -20,7 +20,8 @@ type Cluster struct {
 	From    string   // the node that was asked
 	At      time.Time
 	Nodes   []Node
-	Whole   bool // the nodes' figures are shown too, to who runs the cluster
+	Cards   []Card // of the node that was asked
+	Whole   bool   // the nodes' figures are shown too, to who runs the cluster
 }
 
 // Node of a cluster.
@@ -32,6 +33,14 @@ type Node struct {
 	Behind, Clock     string
 	Disk, Work        string
 	Release, Pictures string
+}
+
+// Card is a graphics card.
+type Card struct {
+	Name                      string
+	Problem                   string // why it is not in use
+	Waiting                   int64  // pictures
+	Load, Memory, Temperature string
 }
 
 func (*Cluster) template() string { return "cluster" }

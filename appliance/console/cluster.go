@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/member"
+	"gatehouse/engine/onnx"
 	"gatehouse/ui"
 )
 
@@ -32,7 +33,9 @@ func (v *visit) cluster() error {
 		}
 		p.Nodes = append(p.Nodes, node(m, whole))
 	}
-	if !whole && len(p.Advice) > 0 {
+	if whole {
+		p.Cards = cards(v.Sessions.Engine.Devices())
+	} else if len(p.Advice) > 0 {
 		p.Advice = []string{"the cluster's administrators have something to do."}
 	}
 	return v.show("Cluster", p)
@@ -109,6 +112,17 @@ func node(m *member.Standing, whole bool) ui.Node {
 		out.Pictures = fmt.Sprint(r.Missing)
 	}
 	return out
+}
+
+func cards(devices []onnx.DeviceStatus) (all []ui.Card) {
+	for _, d := range devices {
+		c := ui.Card{Name: d.Name, Problem: d.Problem, Waiting: d.Waiting}
+		if h := d.Health; h != nil {
+			c.Load, c.Memory, c.Temperature = fmt.Sprintf("%.0f %%", 100*h.Load), size(h.Used)+" of "+size(h.Memory), fmt.Sprintf("%d °C", h.Degrees)
+		}
+		all = append(all, c)
+	}
+	return all
 }
 
 // size of a disk or a memory.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,6 +16,9 @@ type line struct {
 	workers *workers
 	load    func() (Loaded, error)
 	most    func() int64 // pictures of a batch
+
+	runs   atomic.Int64
+	agreed atomic.Int64 // one more than the card's failures when it last agreed with the processor
 
 	mu      sync.Mutex
 	waiting []*asked

@@ -3,6 +3,7 @@ package onnx_test
 import (
 	"context"
 	"errors"
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +22,7 @@ type standIn struct {
 	t       *testing.T
 	rt      *onnx.Runtime
 	before  func(batch int64) error // a run
+	after   func([]float32)         // one, with each output
 	loading error
 
 	mu      sync.Mutex
@@ -53,6 +55,9 @@ func (l *onStandIn) Run(shape []int64, data []float32) (out []onnx.Output, err e
 	}
 	err = l.Session.Run(l.d.t.Context(), shape, data, func(all []onnx.Output) error {
 		for _, o := range all {
+			if l.d.after != nil {
+				l.d.after(o.Data)
+			}
 			out = append(out, onnx.Output{Shape: o.Shape, Data: slices.Clone(o.Data)})
 		}
 		return nil
@@ -174,6 +179,52 @@ func TestCardThatFails(t *testing.T) {
 		rt.Rest("card:0", time.Now())
 		if err := s.Run(t.Context(), four, count, ignore); err != nil || len(d.batches) != 2 || rt.Devices()[0].Problem != "" || rt.Able() != all {
 			t.Errorf("tried again: %v, %v, %+v", err, d.batches, rt.Devices()[0])
+		}
+	}
+}
+
+// Nobody gets what a card has computed wrongly from its start, or after a rest; one that
+// goes wrong later is found out by a sample.
+func TestCardThatComputesWrongly(t *testing.T) {
+	for name, wrong := range map[string]func([]float32){
+		"zeros":        func(v []float32) { clear(v) },
+		"not a number": func(v []float32) { v[0] = float32(math.NaN()) },
+		"cosine 0.998": func(v []float32) { v[0] += .7 },
+	} {
+		rt, d := withCard(t, func(d *standIn, _ *onnx.Config) { d.after = wrong })
+		s := session(t, rt, halves(t), "x", "double")
+		right := func() (ok bool) {
+			if err := s.Run(t.Context(), four, []float32{1, 2, 3, 4}, func(out []onnx.Output) error {
+				ok = slices.Equal(out[0].Data, []float32{2, 4, 6, 8})
+				return nil
+			}); err != nil {
+				t.Fatal(err)
+			}
+			return ok
+		}
+		rests := func() bool {
+			return strings.Contains(rt.Devices()[0].Problem, "what the processor does") && rt.Able() == 1
+		}
+		if !right() || !rests() {
+			t.Errorf("%s, at the start: %+v", name, rt.Devices()[0])
+		}
+
+		d.after = func(v []float32) { v[0] += .01 } // as cards round
+		rt.Rest("card:0", time.Now())
+		if !right() || right() || rests() {
+			t.Errorf("%s: a card that agrees is not used: %+v", name, rt.Devices()[0])
+		}
+
+		d.after = wrong
+		for range 1000 {
+			right()
+		}
+		if !rests() {
+			t.Errorf("%s, later: %+v", name, rt.Devices()[0])
+		}
+		rt.Rest("card:0", time.Now())
+		if !right() || !rests() {
+			t.Errorf("%s, after a rest: %+v", name, rt.Devices()[0])
 		}
 	}
 }

@@ -143,11 +143,16 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 	if c == nil || len(shape) == 0 || s.single && shape[0] != 1 {
 		return s.here(ctx, shape, data, use)
 	}
-	start := time.Now()
-	failed, err := s.lines[slices.Index(s.rt.cards, c)].run(ctx, shape, data, use)
-	if failed == nil {
+	l, start := s.lines[slices.Index(s.rt.cards, c)], time.Now()
+	failed, err := l.run(ctx, shape, data, func(out []Output) error {
+		if l.doubts() {
+			return s.repeat(ctx, l, shape, data, out, use)
+		}
 		s.runs.Add(1)
 		s.nanos.Add(int64(time.Since(start)))
+		return use(out)
+	})
+	if failed == nil {
 		return err
 	}
 	// What the processor cannot do either is no fault of the card.
