@@ -116,6 +116,22 @@ func TestWithoutDecoders(t *testing.T) {
 	}
 }
 
+// On RHEL 8 the C++ libraries inside cannot be loaded: the host's own serve.
+func TestDecodersWithTheHostsLibraries(t *testing.T) {
+	lim := picture.DefaultLimits()
+	lim.Decoders = func(name string) ([]byte, error) {
+		if name == "libgcc_s.so.1" || name == "libstdc++.so.6" {
+			return []byte("for a newer glibc"), nil
+		}
+		return decoders(name)
+	}
+	for _, name := range []string{"still.heic", "one.pdf"} {
+		if _, err := picture.Pages(t.Context(), file(t, name), lim); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestPDFPages(t *testing.T) {
 	lim := picture.DefaultLimits()
 	lim.Decoders = decoders

@@ -49,15 +49,16 @@ void *gh_symbol(const char *name) {
 }
 
 // load opens the libraries that the parent left in descriptors from 3 on, the
-// decoder last, and closes these and all others.
+// decoder last, and closes these and all others. Those before it need a newer glibc
+// than some hosts have: there they fail, and the loader takes the host's own.
 static void load(void) {
 	char path[32];
 	for (int fd = 3; fcntl(fd, F_GETFD) >= 0; fd++) {
 		snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
 		library = dlopen(path, RTLD_NOW | RTLD_GLOBAL);
-		if (!library)
-			gh_fail(GH_SYSTEM, "%s", dlerror());
 	}
+	if (!library)
+		gh_fail(GH_SYSTEM, "%s", dlerror());
 	DIR *all = opendir("/proc/self/fd");
 	if (!all)
 		gh_fail(GH_SYSTEM, "/proc/self/fd: %s", strerror(errno));
