@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -86,6 +87,9 @@ func (n *nodes) Ready(ctx context.Context) error {
 }
 
 func (n *nodes) standing(c *api.Cluster, err error) (*upgrade.Standing, error) {
+	if p := (*client.Problem)(nil); errors.As(err, &p) && (p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden) {
+		return nil, fmt.Errorf("%w: %w", upgrade.ErrDenied, err)
+	}
 	if err != nil {
 		return nil, err
 	}

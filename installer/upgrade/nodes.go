@@ -2,13 +2,19 @@ package upgrade
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
+	"unicode"
 )
+
+// ErrDenied: the cluster answers, but not to this caller.
+var ErrDenied = errors.New("the profile must be that of a platform administrator")
 
 // Nodes is what an upgrade asks of the cluster.
 type Nodes interface {
-	// Look says how the nodes stand.
+	// Look says how the nodes stand. Error: ErrDenied.
 	Look(context.Context) (*Standing, error)
 	// Drain keeps new work from this server's node, or gives it some again. What it
 	// returns has every earlier change in it.
@@ -53,6 +59,14 @@ func (m *Member) wrong() string {
 		return "is still catching up: try again shortly"
 	}
 	return ""
+}
+
+// had says whether the member had this trouble, whatever its figures: a clock's offset moves.
+func (m *Member) had(trouble string) bool {
+	words := func(s string) []string {
+		return strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) })
+	}
+	return slices.ContainsFunc(m.Trouble, func(t string) bool { return slices.Equal(words(t), words(trouble)) })
 }
 
 // spares says whether the others can do without this server's node.

@@ -74,7 +74,7 @@ func (s *Server) Apply(ctx context.Context) error {
 	}
 	err = s.run(ctx, to, &now.Self)
 	if errors.Is(err, ErrUnhealthy) {
-		return errors.Join(err, s.undo(ctx))
+		return errors.Join(err, s.undo(ctx, now))
 	}
 	if err != nil {
 		return err
@@ -96,18 +96,32 @@ func (s *Server) Back(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if err != nil || !now.Quorum {
+	if errors.Is(err, ErrDenied) {
+		return err
+	}
+	if err == nil {
+		if now.Quorum && s.done(now, was, to) {
+			return nil
+		}
+		if err := s.allowed(ctx, to, now); err != nil {
+			return err
+		}
+	}
+	unasked := err != nil
+	if unasked || !now.Quorum {
 		// The release may be the reason: there is nobody to ask, and nothing to lose.
 		s.Tell("the cluster cannot agree on anything now, so this server goes back without it")
-		now = &Standing{}
-	} else if s.done(now, was, to) {
-		return nil
-	} else if err := s.allowed(ctx, to, now); err != nil {
-		return err
 	} else if err := s.begin(ctx, now, was == to); err != nil {
 		return err
 	}
-	if err := s.run(ctx, to, nil); err != nil {
+	err = s.run(ctx, to, nil)
+	if errors.Is(err, ErrUnhealthy) && unasked && was != to {
+		if _, silent := s.Nodes.Look(ctx); silent != nil { // as where the upgrade was finalised
+			s.Tell("release %s does not start, so this server stays with release %s", to, was)
+			return errors.Join(err, s.run(ctx, was, nil))
+		}
+	}
+	if err != nil {
 		return err
 	}
 	return s.end(ctx, to)
@@ -139,7 +153,7 @@ func (s *Server) Next(now *Standing) (string, error) {
 func (s *Server) agreed(ctx context.Context) (*Standing, error) {
 	for end := time.Now().Add(steady); ; {
 		now, err := s.Nodes.Look(ctx)
-		if err == nil && now.Quorum || time.Now().After(end) {
+		if err == nil && now.Quorum || errors.Is(err, ErrDenied) || time.Now().After(end) {
 			return now, err
 		}
 		if err := pause(ctx); err != nil {
@@ -311,25 +325,25 @@ func (s *Server) unhealthy(ctx context.Context, to string, before *Member) error
 		return errors.New("the node is catching up")
 	}
 	for _, t := range m.Trouble {
-		if before != nil && !slices.Contains(before.Trouble, t) {
+		if before != nil && !before.had(t) {
 			return errors.New(t)
 		}
 	}
 	return s.Nodes.Ready(ctx)
 }
 
-// undo what did not become healthy.
-func (s *Server) undo(ctx context.Context) error {
+// undo what did not become healthy. A node that is alone cannot be asked any more: then the
+// standing from before counts.
+func (s *Server) undo(ctx context.Context, last *Standing) error {
 	to, err := s.before()
 	if err != nil {
 		return err
 	}
 	s.Tell("the node does not become healthy, so this server goes back to release %s", to)
-	now, err := s.Nodes.Look(ctx)
-	if err == nil {
-		err = s.allowed(ctx, to, now)
+	if now, err := s.Nodes.Look(ctx); err == nil {
+		last = now
 	}
-	if err != nil {
+	if err := s.allowed(ctx, to, last); err != nil {
 		return err
 	}
 	if err := s.run(ctx, to, nil); err != nil {

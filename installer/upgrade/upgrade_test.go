@@ -30,6 +30,7 @@ type cluster struct {
 	mu     sync.Mutex
 	nodes  []*node
 	active int
+	denied bool
 	broken string // a release with which no node starts
 }
 
@@ -108,6 +109,12 @@ func (n *node) Look(ctx context.Context) (*upgrade.Standing, error) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.denied {
+		return nil, upgrade.ErrDenied
+	}
+	if !slices.ContainsFunc(n.nodes, func(o *node) bool { return o.Up }) {
+		return nil, errors.New("connection refused")
+	}
 	return n.standing(), nil
 }
 
@@ -176,7 +183,7 @@ func (n *node) restart(ctx context.Context) error {
 	if err != nil {
 		n.Error(err)
 	}
-	if n.Release = runs; runs != n.broken {
+	if n.Release = runs; runs != n.broken && commands[runs] >= n.active {
 		n.Up = true
 	}
 	return nil
@@ -296,6 +303,31 @@ func TestAReleaseThatDoesNotStart(t *testing.T) {
 		c.broken = newer
 		is(t, c.nodes[1].server().Apply(t.Context()), upgrade.ErrUnhealthy, "has not started")
 		c.runs(old)
+	})
+}
+
+// Of a server that is alone nobody answers while its release does not start.
+func TestAServerAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "one")
+		one, s := c.nodes[0], c.nodes[0].server()
+		c.broken = newer
+		is(t, s.Apply(t.Context()), upgrade.ErrUnhealthy)
+		c.runs(old)
+
+		c.broken, one.Trouble = "", []string{"the clock differs by 3s"}
+		s.Restart = func(ctx context.Context) error {
+			one.Trouble = []string{"the clock differs by 3.1s"}
+			return one.restart(ctx)
+		}
+		is(t, s.Apply(t.Context()), nil)
+
+		c.active, c.denied = 4, true
+		is(t, s.Back(t.Context()), upgrade.ErrDenied)
+		c.runs(newer)
+		c.denied, one.Up = false, false
+		is(t, s.Back(t.Context()), upgrade.ErrUnhealthy)
+		c.runs(newer)
 	})
 }
 
