@@ -93,6 +93,12 @@ func (n *Node) openKeys() error {
 	case err != nil:
 		n.Log.Warn("the node stays sealed", "error", err)
 	}
+	for _, s := range n.seal.Status().Slots {
+		if err := unix.Access(s.Path, unix.W_OK); err != nil && !errors.Is(err, fs.ErrNotExist) && unix.Access(filepath.Dir(s.Path), unix.W_OK) != nil {
+			n.Log.Warn("the key file cannot be written, so it will go on opening old copies of the data after an erasure", "path", s.Path, "error", err,
+				"next", "make it writable; for the service, run 'gatehouse install' again")
+		}
+	}
 	return nil
 }
 

@@ -27,6 +27,8 @@ const (
 	// Command is the program, as people run it.
 	Command = "/usr/bin/gatehouse"
 
+	logs = "/var/log/gatehouse" // systemd gives it to the service
+
 	unitName = "gatehouse.service"
 	unitFile = "/usr/lib/systemd/system/" + unitName
 	// ownUnit is where administrators put a unit of their own: systemd prefers it.
@@ -44,7 +46,7 @@ var Unit string
 var (
 	ErrOwnUnit = errors.New("runs a node by a unit of its own, which would be used instead of the installed one")
 	ErrForeign = errors.New("is there and does not belong to this installation: move it away")
-	ErrNotOurs = errors.New("belongs to another user, so that the node cannot create its key file there")
+	ErrNotOurs = errors.New("belongs to another user, so that the node cannot create files there")
 	ErrRunning = errors.New("a node is running that the service does not manage: stop it first")
 	ErrHome    = errors.New("is in a home directory, which the service cannot see: move it elsewhere, see 'A node that you started by hand' in docs/install.md")
 )
@@ -211,11 +213,17 @@ func (i *Installation) write(file, text string) Step {
 func (i *Installation) dropIn() string {
 	var all []string
 	dirs := append([]string{i.Data}, i.Writes...)
-	if dir := filepath.Dir(i.KeyFile); i.KeyFile != "" && i.mayOwn(dir) {
-		dirs = append(dirs, dir)
+	for _, file := range append([]string{i.KeyFile}, i.keyFiles...) { // they get new secrets
+		switch dir := filepath.Dir(file); {
+		case file == "":
+		case file == i.KeyFile && i.mayOwn(dir):
+			dirs = append(dirs, dir)
+		default:
+			dirs = append(dirs, file)
+		}
 	}
 	for _, dir := range dirs {
-		if !slices.ContainsFunc([]string{Data, filepath.Dir(KeyFile), "/var/log/gatehouse"}, func(own string) bool { return within(dir, own) }) {
+		if !slices.ContainsFunc([]string{Data, filepath.Dir(KeyFile), logs}, func(own string) bool { return within(dir, own) }) {
 			all = append(all, `"-`+dir+`"`) // "-": a medium may not be plugged in
 		}
 	}
@@ -235,6 +243,12 @@ func (i *Installation) mayOwn(dir string) bool {
 	}
 	uid, err := i.uid()
 	return err == nil && owner == uid
+}
+
+// ownerAlone may write to a directory. The group's bits are also those of an access list.
+func ownerAlone(path string) bool {
+	st, err := os.Stat(path)
+	return err == nil && st.Mode()&0o022 == 0
 }
 
 func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
@@ -269,6 +283,8 @@ func (i *Installation) folders() (steps []Step, err error) {
 				return nil, fmt.Errorf("%s: %w", path, ErrRunning)
 			}
 			steps = append(steps, i.handing(dir))
+		case owner != uid && !within(dir, i.Data) && !within(dir, logs) && ownerAlone(path):
+			return nil, fmt.Errorf("%s %w: name a new directory, or let the user %s write there", path, ErrNotOurs, User)
 		}
 	}
 	files := append([]string{i.KeyFile}, i.keyFiles...)

@@ -174,6 +174,9 @@ func TestANodeThatIsThere(t *testing.T) {
 	}
 	all, err := i.Steps()
 	steps(t, all, err)
+	if b, err := os.ReadFile(i.Root + "/etc/systemd/system/gatehouse.service.d/paths.conf"); err != nil || !strings.Contains(string(b), installer.Data+".seal") {
+		t.Errorf("the key file cannot get a new secret: %q, %v", b, err)
+	}
 	for _, path := range []string{dir + "/seal.json", dir + ".seal"} {
 		if st, err := os.Stat(path); err != nil || int(st.Sys().(*syscall.Stat_t).Uid) != serviceID() {
 			t.Errorf("%s: %v, %v", path, st, err)
@@ -213,5 +216,30 @@ func TestExposureOfTheUnit(t *testing.T) {
 	out, err := exec.Command(analyze, "security", "--offline=true", "--threshold=15", "--no-pager", "gatehouse.service").CombinedOutput()
 	if err != nil {
 		t.Errorf("%v: %s", err, out)
+	}
+}
+
+// Hardened servers have a umask that would hide the program from the service.
+func TestStrictUmask(t *testing.T) {
+	i := image(t)
+	i.Data = "/srv/bank/data"
+	defer syscall.Umask(syscall.Umask(0o077))
+	all, err := i.Steps()
+	steps(t, all, err)
+	for _, path := range []string{i.Binary(i.Version), i.Root + installer.ConfigFile, i.Root + "/srv/bank"} {
+		for ; path != i.Root && path != i.Root+"/etc"; path = filepath.Dir(path) {
+			if st, err := os.Stat(path); err != nil || st.Mode()&0o004 == 0 {
+				t.Errorf("%s: %v, %v", path, st, err)
+			}
+		}
+	}
+}
+
+func TestForwardingToAnothersDirectory(t *testing.T) {
+	i := image(t)
+	i.Writes = []string{"/srv/siem"}
+	save(t, i.Root, "srv/siem/other.log", "")
+	if _, err := i.Steps(); !errors.Is(err, installer.ErrNotOurs) {
+		t.Error(err)
 	}
 }

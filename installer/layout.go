@@ -166,10 +166,13 @@ func link(to, path string) error {
 
 // makeDir makes a folder and those above it; one that is there keeps its mode.
 func makeDir(path string, mode fs.FileMode) error {
-	if _, err := os.Stat(path); err == nil {
-		return nil
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	if err := os.MkdirAll(path, 0o755); err != nil {
+	if err := makeDir(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(path, mode); err != nil {
 		return err
 	}
 	return os.Chmod(path, mode) // whatever the umask is

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"gatehouse/store/disk"
@@ -225,7 +226,9 @@ func (s *Store) settle(next sealFile, files []renewedFile) error {
 		}
 		content := share{slot: id, secret: f.secret}
 		line := []byte(content.text(filePrefix) + "\n")
-		err = writeFile(f.path, line)
+		if err = writeFile(f.path, line); err != nil && !errors.Is(err, disk.ErrSync) {
+			err = rewrite(f.path, line)
+		}
 		clear(line)
 		clear(content.secret[:])
 		if errors.Is(err, disk.ErrSync) {
@@ -242,5 +245,22 @@ func (s *Store) settle(next sealFile, files []renewedFile) error {
 		return err
 	}
 	s.seal.Store(&next)
+	return nil
+}
+
+// rewrite a key file whose directory is not the node's. Its line lies in one sector, so that a
+// crash leaves either secret. Error: disk.ErrSync, where it is not known which one it has.
+func rewrite(path string, line []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	n, err := f.Write(line)
+	if n == 0 {
+		return errors.Join(err, f.Close())
+	}
+	if err := errors.Join(err, f.Truncate(int64(len(line))), f.Sync(), f.Close()); err != nil {
+		return fmt.Errorf("%w: %s: %w", disk.ErrSync, path, err)
+	}
 	return nil
 }

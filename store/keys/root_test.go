@@ -163,6 +163,20 @@ func TestKeyFileThatStays(t *testing.T) {
 	}
 }
 
+// A key file that cannot be replaced, as in another's directory, still gets a new secret.
+func TestKeyFileIsRewritten(t *testing.T) {
+	h := create(t)
+	a, _ := h.tenant(t, "ten_a")
+	was := readFile(t, h.keyFile)
+	must(t, os.MkdirAll(filepath.Join(filepath.Dir(h.keyFile), "."+filepath.Base(h.keyFile)+".tmp", "in the way, of root too"), 0o700))
+	h.endEpoch(t, a)
+	if bytes.Equal(readFile(t, h.keyFile), was) {
+		t.Error("the key file has its old secret")
+	}
+	h.restart(t)
+	must(t, h.UnsealFile())
+}
+
 // A node that was away, or sealed, comes to the present root key by the links.
 func TestLinksLeadToTheRootKey(t *testing.T) {
 	h := create(t)
