@@ -93,10 +93,14 @@ func TestBlockedFace(t *testing.T) {
 		appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: appliancetest.Evidence(t).Selfie})).Want(t, 201)
 	at := "/console/cases/" + duplicate(t, home)
 	p := employ(t, n, home, "Rita Meyer", access.Compliance)
+	n.Clock.Advance(12 * codeTime) // the case alone lets her see the others
 	p.post(t, at+"/claim", nil).want(t, 303)
-	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "On the blocklist") || !strings.Contains(page, "tried stolen cards") {
+	page := p.get(t, at).want(t, 200).page
+	if !strings.Contains(page, "On the blocklist") || !strings.Contains(page, "tried stolen cards") {
 		t.Errorf("the entry is not beside the face: %s", page)
 	}
+	_, customer, _ := strings.Cut(page, "On file as a customer")
+	p.get(t, find(t, customer, `src="(/console/sessions/[^"]+)"`), "Sec-Fetch-Dest: image").want(t, 200)
 	p.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}}).want(t, 303)
 	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "You have decided this case") || strings.Contains(page, at+"/claim") {
 		t.Errorf("who has voted is asked again: %s", page)

@@ -108,7 +108,8 @@ func TestWithoutScript(t *testing.T) {
 			t.Errorf("after a wrong code it would go on to %s", next)
 		}
 		p.post(t, at+cases[3]+"/claim", nil).want(t, 303)
-		p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 200) // a case is purpose enough
+		p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 403) // a case is purpose enough for its own pictures alone
+		p.get(t, "/console/sessions/"+id.Of(id.Session, cases[3])+"/pictures/selfie?purpose=review", "Sec-Fetch-Dest: image").want(t, 200)
 		p.post(t, at+cases[3]+"/release", nil).want(t, 303)
 		f.Set("confirm.code", p.code(t))
 		p.get(t, p.post(t, on, f).want(t, 303).header.Get("Location")).want(t, 200)

@@ -2,10 +2,13 @@ package console
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"image"
 	"image/color"
 	"image/jpeg"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -18,6 +21,7 @@ import (
 
 	"gatehouse/appliance/problem"
 	"gatehouse/appliance/review"
+	"gatehouse/appliance/verify"
 	"gatehouse/engine/picture"
 )
 
@@ -43,16 +47,47 @@ func (v *visit) picture() error {
 	if purpose == "" {
 		return problem.New(problem.BadValue, "a picture is shown for a purpose").In("purpose")
 	}
-	mine, err := v.Reviews.Queue(v.ctx(), v.who, review.Query{Mine: true})
-	if err != nil {
-		return err
-	}
-	if mine.Mine == 0 { // a case shows pictures of others, too, whom its face is like
-		if err := v.recent(); err != nil {
-			return err
+	of := v.r.PathValue("session")
+	if confirm := v.recent(); confirm != nil {
+		if shown, err := v.inMyCases(of); !shown {
+			return cmp.Or(err, confirm)
 		}
 	}
-	return v.view(v.r.PathValue("session"), v.r.PathValue("picture"))
+	return v.view(of, v.r.PathValue("picture"))
+}
+
+// inMyCases says whether a case that the viewer has claimed shows a session: its own, or that
+// of somebody whom its face is like.
+func (v *visit) inMyCases(of string) (bool, error) {
+	mine, err := v.Reviews.Queue(v.ctx(), v.who, review.Query{Mine: true})
+	if err != nil {
+		return false, err
+	}
+	if slices.ContainsFunc(mine.Cases, func(c *review.Case) bool { return c.Session == of }) {
+		return true, nil
+	}
+	for _, c := range mine.Cases {
+		seen, err := v.detail(c.Session)
+		if err != nil {
+			return false, err
+		}
+		if seen.Likeness == nil {
+			continue
+		}
+		if slices.ContainsFunc(seen.Likeness.Subjects.Candidates, func(o verify.Candidate) bool { return o.ID == of }) {
+			return true, nil
+		}
+		for _, o := range seen.Likeness.Blocklist.Candidates {
+			row, _, err := v.Sessions.Blocked(v.ctx(), v.who, o.ID)
+			if errors.Is(err, problem.New(problem.NotFound, "")) {
+				continue // removed since the search
+			}
+			if err != nil || row.Session == of {
+				return err == nil, err
+			}
+		}
+	}
+	return false, nil
 }
 
 // view of a session's picture. It is for a page of the console alone: no other site, and no

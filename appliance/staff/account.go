@@ -69,9 +69,10 @@ func (s *Service) Account(c access.Caller) (*Account, error) {
 
 // settable says whether the person may change now how to sign in.
 func (s *Service) settable(p *person, l *Login) error {
+	if _, _, err := s.Known(l.pass.text()); err != nil { // an administrator may have ended it since the request came
+		return err
+	}
 	switch {
-	case p.DisabledNs != 0:
-		return problem.New(problem.SignedOut, "nobody is signed in")
 	case len(p.External) > 0:
 		return problem.New(problem.Forbidden, "your organisation's provider signs you in").To("change your password there")
 	case p.secrets.any() && !l.Fresh(s.Now()):

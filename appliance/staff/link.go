@@ -83,8 +83,7 @@ func (s *Service) Invited(link string) (*Invitation, error) {
 }
 
 // Accept a link: its person is signed in, and then chooses how to sign in from now on. It
-// works once; that of administrators and compliance until they have chosen, as they may do
-// nothing else before (Login.Unset).
+// works once. Administrators and compliance may do nothing else before they have chosen (Login.Unset).
 func (s *Service) Accept(ctx context.Context, from Visitor, link string) (*SignedIn, error) {
 	l, ok := parsePass(link)
 	if !ok {
@@ -97,9 +96,7 @@ func (s *Service) Accept(ctx context.Context, from Visitor, link string) (*Signe
 		if err := s.followed(p, l); err != nil {
 			return nil, err
 		}
-		if !strict(p.Roles) {
-			p.Link, p.LinkUntilNs = nil, 0
-		}
+		p.Link, p.LinkUntilNs = nil, 0
 		save := &command.SaveUser{}
 		var err error
 		in, err = s.begin(p, save, access.ByLink, false)

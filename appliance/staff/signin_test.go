@@ -74,20 +74,19 @@ func TestAReviewersFirstDays(t *testing.T) {
 	}
 }
 
-// Who may change much has no roles before there are two factors, and the link waits for
-// that.
+// Who may change much has no roles before there are two factors.
 func TestAnAdministratorsLink(t *testing.T) {
 	w := found(t)
 	for _, role := range []access.Role{access.PlatformAdmin, access.TenantAdmin, access.Compliance} {
 		u := w.invite("", role)
 		first, err := w.Accept(t.Context(), w.visitor(), u.Link)
 		must(t, err)
-		again, err := w.Accept(t.Context(), w.visitor(), u.Link) // the browser was closed
-		must(t, err)
-		if who, _, err := w.Known(again.Cookie); err != nil || len(who.Roles) > 0 || !again.Unset {
+		_, err = w.Accept(t.Context(), w.visitor(), u.Link)
+		refused(t, err, problem.NotFound)
+		if who, _, err := w.Known(first.Cookie); err != nil || len(who.Roles) > 0 || !first.Unset {
 			t.Errorf("%s has %v by a link alone, %v", role, who.Roles, err)
 		}
-		c := &colleague{w: w, id: u.Id, password: "long enough, this", in: again}
+		c := &colleague{w: w, id: u.Id, password: "long enough, this", in: first}
 		c.set("boss." + string(role))
 		if who, _, err := w.Known(c.in.Cookie); err != nil || !who.Has(role) {
 			t.Errorf("%+v, %v", who, err)

@@ -117,6 +117,9 @@ func (s *Service) invited(c access.Caller, user string) (*User, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := p.below(c); err != nil { // a request can be repeated after a promotion
+		return nil, err
+	}
 	link, err := p.link()
 	if err != nil {
 		return nil, err
@@ -185,15 +188,22 @@ func (s *Service) Users(ctx context.Context, c access.Caller, after string, limi
 	return all, nil
 }
 
+// below refuses a caller who may not act for the person: whoever has another's link can be that one.
+func (p *person) below(c access.Caller) error {
+	if slices.Contains(p.Roles, state.PlatformAdmin) && !c.Has(access.PlatformAdmin) {
+		return problem.New(problem.Forbidden, "only a platform_admin can change another one").In("user")
+	}
+	return nil
+}
+
 // administer a user of the caller's tenant: all its logins end.
 func (s *Service) administer(ctx context.Context, c access.Caller, user string, idem *act.Idempotency, do func(*person) (*command.Event, error)) error {
 	if id.Check(id.User, user) != nil {
 		return act.Refusal(state.NoUser)
 	}
 	_, err := s.change(ctx, &c, c.Tenant, user, func(p *person) (*saving, error) {
-		// Whoever has another's link can be that one.
-		if slices.Contains(p.Roles, state.PlatformAdmin) && !c.Has(access.PlatformAdmin) {
-			return nil, problem.New(problem.Forbidden, "only a platform_admin can change another one").In("user")
+		if err := p.below(c); err != nil {
+			return nil, err
 		}
 		e, err := do(p)
 		return &saving{&command.SaveUser{EndLogins: true}, idem, []*command.Event{e}}, err
@@ -213,6 +223,9 @@ func (s *Service) ChangeRoles(ctx context.Context, c access.Caller, user string,
 			return nil, problem.New(problem.Exists, "the user is disabled").To("let the person in again with a new link first")
 		case len(p.External) > 0:
 			return nil, problem.New(problem.Exists, "the provider's groups decide on this user's roles").To("change the person's groups there")
+		}
+		if slices.Contains(all, state.PlatformAdmin) && !slices.Contains(p.Roles, state.PlatformAdmin) {
+			p.Link, p.LinkUntilNs = nil, 0 // a tenant_admin may have seen it
 		}
 		p.Roles = all
 		e := changed(c, p.Id, "roles")

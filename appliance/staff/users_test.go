@@ -188,3 +188,32 @@ func TestStaffOfAnotherTenant(t *testing.T) {
 	_, err := w.SignIn(t.Context(), w.visitor(), staff.Attempt{Tenant: test.Id, Login: "anna", Password: there.password, Code: there.code()})
 	must(t, err)
 }
+
+// Who has invited somebody does not become a platform_admin with that person.
+func TestLinksAfterAPromotion(t *testing.T) {
+	w := found(t)
+	tenant := w.admin()
+	tenant.Roles = []access.Role{access.TenantAdmin}
+	once, n := &act.Idempotency{Key: sum("key"), Request: sum("request")}, staff.Newcomer{Roles: []access.Role{access.Reviewer}}
+	u, err := w.Invite(t.Context(), tenant, n, once)
+	must(t, err)
+	_, err = w.ChangeRoles(t.Context(), w.admin(), u.Id, []access.Role{access.PlatformAdmin})
+	must(t, err)
+	_, err = w.Accept(t.Context(), w.visitor(), u.Link)
+	refused(t, err, problem.NotFound)
+	_, err = w.Reset(t.Context(), w.admin(), u.Id, nil)
+	must(t, err)
+	_, err = w.Invite(t.Context(), tenant, n, once)
+	refused(t, err, problem.Forbidden)
+}
+
+// A request that came before a reset sets no password after it.
+func TestResetEndsRequestsUnderWay(t *testing.T) {
+	w := found(t)
+	c := w.join("anna", access.Reviewer)
+	from, login := c.from()
+	_, err := w.Reset(t.Context(), w.admin(), c.id, nil)
+	must(t, err)
+	_, _, err = w.SetPassword(t.Context(), from, login, staff.NewPassword{Password: "long enough, this"})
+	refused(t, err, problem.SignedOut)
+}
