@@ -505,7 +505,7 @@ func (r *Restoring) writesTo(s *rebuilt) (*command.Backup, error) {
 		}
 		l.Address = path
 	}
-	if old.Target == to.Data.Address && old.Keys == to.Keys.Address {
+	if old.Target == to.Data.Address && old.Keys == to.Keys.Address && len(old.Access) == 0 { // a store's credentials may be new
 		return nil, nil
 	}
 	row, err := to.Row(s.keys)

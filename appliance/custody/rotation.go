@@ -166,7 +166,11 @@ func (r *Renewer) resealRing(ctx context.Context) (int, error) {
 			continue
 		}
 		if name == state.BackupRow {
-			add(of, "meta", ks[0], rows[0], &command.Backup{}, func(b *command.Backup) (bool, error) { return field(backupPlace(), &b.Key) })
+			add(of, "meta", ks[0], rows[0], &command.Backup{}, func(b *command.Backup) (bool, error) {
+				one, err := field(backupPlace("key"), &b.Key)
+				two, also := field(backupPlace("access"), &b.Access)
+				return one || two, errors.Join(err, also)
+			})
 			continue
 		}
 		add(of, "meta", ks[0], rows[0], &command.Authority{}, func(a *command.Authority) (bool, error) {
@@ -335,8 +339,8 @@ func (r *Renewer) resealTenant(ctx context.Context, id string, one *keys.Tenant,
 func authorityPlace() keys.Place {
 	return keys.Place{Table: "meta", Field: "authority_key", Row: "authority", Version: 1}
 }
-func backupPlace() keys.Place {
-	return keys.Place{Table: "meta", Field: "key", Row: "backup", Version: 1}
+func backupPlace(field string) keys.Place {
+	return keys.Place{Table: "meta", Field: field, Row: "backup", Version: 1}
 }
 func userPlace(user, field string) keys.Place {
 	return keys.Place{Table: "users", Field: field, Row: user, Version: 1}

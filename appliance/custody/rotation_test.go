@@ -39,7 +39,10 @@ func TestRotation(t *testing.T) {
 		Webhooks: &command.Webhooks{All: []*command.Webhook{{Id: "whk_1", Tenant: b.id, Url: "https://bank.example", Secrets: []*command.Secret{{Sealed: secret}}}}}}}, "config.activate")
 	field, err := n.keys.SealField(archive, []byte("archive"))
 	must(t, err)
-	n.agree(t, command.Type_SET_BACKUP, &command.SetBackup{Backup: &command.Backup{Target: "/a", Keys: "/b", Key: field, Receiver: []byte("r")}}, "backup.create")
+	stores := keys.Place{Table: "meta", Field: "access", Row: "backup", Version: 1}
+	credentials, err := n.keys.SealField(stores, []byte("S3"))
+	must(t, err)
+	n.agree(t, command.Type_SET_BACKUP, &command.SetBackup{Backup: &command.Backup{Target: "/a", Keys: "/b", Key: field, Access: credentials, Receiver: []byte("r")}}, "backup.create")
 
 	var leads *custody.Renewer
 	for _, one := range b.nodes {
@@ -110,6 +113,9 @@ func TestRotation(t *testing.T) {
 			}
 			row, err := v.Backup()
 			must(t, err)
+			if got, err := one.keys.OpenField(stores, row.Access); err != nil || string(got) != "S3" {
+				t.Errorf("node %d: %q, %v", i, got, err)
+			}
 			if got, err := one.keys.OpenField(archive, row.Key); err != nil || string(got) != "archive" {
 				t.Errorf("node %d: %q, %v", i, got, err)
 			}

@@ -51,7 +51,7 @@ func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (
 		return nil, err
 	}
 	u, row, err := s.subject(c.Tenant, subject)
-	if row != nil && row.Blocked != "" {
+	if !state.Person(row) {
 		return nil, act.Refusal(state.NoSubject)
 	}
 	if err != nil {

@@ -126,7 +126,7 @@ func (a *apply) eraseMore(u *command.Subject) error {
 	if before != nil {
 		a.del(deadlines, row)
 	}
-	a.forgetJudgements(a.Tenant, u.Id)
+	a.forgetJudgements(u.Tenant, u.Id)
 	return nil
 }
 

@@ -56,7 +56,7 @@ func (a *apply) setHold(h *command.Hold) error {
 	}
 	u, object, err := heldBy(a, a.Tenant, h.GetObject())
 	switch {
-	case errors.Is(err, ErrNotFound) || err == nil && u.Blocked != "":
+	case errors.Is(err, ErrNotFound) || err == nil && !Person(u):
 		return refuse(NoSubject)
 	case err != nil:
 		return err
@@ -179,8 +179,14 @@ func (a *apply) moveHolds(subject, person string) error {
 			h.Object = person
 		}
 		to := key(a.Tenant, person, h.Object)
-		if a.get(holds, to) != nil {
-			continue // the person was on hold before
+		switch was, err := load[command.Hold](a, holds, to); {
+		case errors.Is(err, ErrNotFound):
+		case err != nil:
+			return err
+		case was.UntilNs == 0 || h.UntilNs != 0 && h.UntilNs <= was.UntilNs:
+			continue // the person is on hold for as long already
+		default:
+			a.noEnd(was)
 		}
 		if h.UntilNs != 0 {
 			a.put(deadlines, holdEnd(h), nil)

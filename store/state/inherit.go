@@ -48,8 +48,11 @@ func (s *State) Inherit(newest *State) (err error) {
 	if then.Cluster != now.Cluster || newest.index < s.index {
 		return fmt.Errorf("%w: entry %d of %s does not lead to entry %d of %s", ErrUnusable, s.index, then.Cluster, newest.index, now.Cluster)
 	}
+	if err := h.continuous(); err != nil {
+		return err
+	}
 	s.index, s.term = newest.index, newest.term
-	for _, do := range []func() error{h.clients, h.meta, h.logs, h.users, h.webhooks, h.providers, h.holds, h.subjects, h.erasures, h.openings} {
+	for _, do := range []func() error{h.clients, h.meta, h.logs, h.users, h.webhooks, h.providers, h.policies, h.retention, h.lists, h.holds, h.subjects, h.erasures, h.openings} {
 		if err := do(); err != nil {
 			return s.fail(err)
 		}
@@ -57,6 +60,31 @@ func (s *State) Inherit(newest *State) (err error) {
 	s.latest.Store(&Mark{s.index, s.hash})
 	s.pending++
 	return s.commit()
+}
+
+// continuous refuses a time that an earlier restore has undone. Today's state knows nothing of
+// the people of that time, not even who of them was erased.
+func (h *heir) continuous() (err error) {
+	undone := fmt.Errorf("%w: an earlier restore has undone that time; choose one up to which it went back, or one after it", ErrUnusable)
+	for _, t := range []table{users, subjects} {
+		h.rows.scan(t, nil, nil, func(k, _ []byte) bool {
+			if h.now.get(t, k) == nil && (t == users || !h.passing(k)) {
+				err = undone
+			}
+			return err == nil
+		})
+	}
+	return err
+}
+
+// passing subjects leave no row behind: those of lists and of load tests.
+func (h *heir) passing(subject []byte) bool {
+	u, err := load[command.Subject](h.rows, subjects, subject)
+	if err != nil {
+		return false
+	}
+	t, err := load[command.Tenant](h.rows, tenants, key(u.Tenant))
+	return err == nil && (u.List != "" || t.Test == Load)
 }
 
 // apply is a change that no command makes.

@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -18,8 +19,8 @@ import (
 // stay as it is today (erasures, revocations, keys, logs) is for Inherit.
 func TestInheritKnowsEveryTable(t *testing.T) {
 	back := "sessions by_subject references results templates enrolments removals applicants links metadata blocked blobs jobs deadlines replays replays_by_time " +
-		"members outbox given_up backlogs cases case_queue case_claims desks slowed awaited retention policies standings quotas usages lists judgements identities raised"
-	joined := "meta tenants clients credentials subjects openings heads leaves hashes cosignatures invitations webhooks users user_names logins providers holds shards erasures renewals"
+		"members outbox given_up backlogs cases case_queue case_claims desks slowed awaited standings quotas usages judgements identities raised"
+	joined := "meta tenants clients credentials subjects openings heads leaves hashes cosignatures invitations webhooks users user_names logins providers holds shards erasures renewals retention policies lists"
 	known := strings.Fields(back + " " + joined)
 	for _, name := range state.Tables() {
 		if !slices.Contains(known, name) {
@@ -179,5 +180,59 @@ func TestInheritedCredentials(t *testing.T) {
 	}))
 	if err := s.Inherit(replayed(t, w.log[:1])); err == nil {
 		t.Error("an older state has something to give")
+	}
+}
+
+// After a restore, lists and rules can be opened, and no period deletes what the bank keeps today.
+func TestInheritedSettings(t *testing.T) {
+	w := foundedAt(t, 4)
+	version := func(id, against string) {
+		w.ok(w.imported("un", id, against, 10, id))
+		w.ok(w.activated("un", id))
+	}
+	version("lst_1", "")
+	w.ok(w.write(state.Rules, "old seal", false))
+	w.kept(periods(12, 12, 60))
+	w.ok(w.keep("cli_1", &command.SetRetention{Periods: periods(1, 1, 60)}))
+	w.ok(w.keep("cli_2", &command.SetRetention{Periods: periods(1, 1, 60), Approve: true}))
+	back := len(w.log)
+	w.ok(w.keep("cli_1", &command.SetRetention{Withdraw: true}))
+	w.ok(w.keep("cli_1", &command.SetRetention{Periods: periods(24, 12, 60)}))
+	version("lst_2", "lst_1")
+	version("lst_3", "lst_2")
+	var ks, rows [][]byte
+	w.view(func(v *state.View) { ks, rows = v.Sealed("policies", "ten_a") })
+	w.ok(w.command(command.Type_RESEAL, "", &command.Reseal{Rows: []*command.Resealed{
+		{Table: "policies", Key: ks[0], Before: hash(string(rows[0])), Row: bytes.Replace(rows[0], []byte("old seal"), []byte("new seal"), 1)}}}))
+
+	s := replayed(t, w.log[:back])
+	must(t, s.Inherit(w.s))
+	findings, err := s.Check(t.Context(), nil, nil)
+	if must(t, err); len(findings) > 0 {
+		t.Errorf("%v", findings)
+	}
+	must(t, s.View(func(v *state.View) error {
+		if all, err := v.Lists("ten_a"); err != nil || all[0].Active.Id != "lst_3" || all[0].Repeat.Against != "" {
+			t.Errorf("%v, %v", all, err)
+		}
+		if p, err := v.Policy("ten_a", state.Rules, 1); err != nil || string(p.Sealed) != "new seal" {
+			t.Errorf("%v, %v", p, err)
+		}
+		if r, err := v.Retention("ten_a"); err != nil || r.Next != nil || r.Periods.Pictures != 24 {
+			t.Errorf("%v, %v", r, err)
+		}
+		return nil
+	}))
+}
+
+// People whom an earlier restore has undone are not taken for erased ones.
+func TestInheritAfterARestore(t *testing.T) {
+	w := foundedAt(t, 4)
+	monday := len(w.log)
+	w.ok(w.create("ses_1", "sub_1", ""))
+	restored := replayed(t, w.log[:monday])
+	must(t, restored.Inherit(w.s))
+	if err := replayed(t, w.log).Inherit(restored); !errors.Is(err, state.ErrUnusable) || !strings.Contains(err.Error(), "earlier restore") {
+		t.Error(err)
 	}
 }

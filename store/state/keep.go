@@ -235,7 +235,7 @@ func (a *apply) lookAhead() error {
 		}
 		before, n := r.Looked, 0
 		err = oldEnough(a, tenant, r, a.ProposedAtNs, func(u *command.Subject) bool {
-			if u.ErasedNs == 0 && u.Blocked == "" {
+			if u.ErasedNs == 0 && Person(u) {
 				a.put(deadlines, keepRow(a.ProposedAtNs, tenant, u.Id), nil)
 			}
 			r.Looked = u.Id

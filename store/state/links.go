@@ -30,7 +30,16 @@ func (a *apply) link(subject, other string) error {
 	if err := a.moveHolds(subject, u.Person); err != nil {
 		return err
 	}
-	return a.store(subjects, key(a.Tenant, subject), u)
+	if err := a.store(subjects, key(a.Tenant, subject), u); err != nil || u.Relationship != Customer {
+		return err
+	}
+	// Retention asks the first subject alone, and would take a customer for a former one.
+	first, err = load[command.Subject](a, subjects, key(a.Tenant, u.Person))
+	if err != nil || first.RelationshipNs >= u.RelationshipNs {
+		return err
+	}
+	first.Relationship, first.RelationshipNs = u.Relationship, u.RelationshipNs
+	return a.store(subjects, key(a.Tenant, first.Id), first)
 }
 
 // personOf a subject is the first one that the person was.

@@ -41,6 +41,9 @@ func (a *apply) importList(p *command.ImportList) error {
 	if a.get(subjects, key(a.Tenant, u.Id)) != nil {
 		return refuse(Exists)
 	}
+	if !a.lasts(u) {
+		return refuse(KeyEnded)
+	}
 	for _, f := range v.Files {
 		if !named(f.Blob) {
 			return refuse(Malformed)

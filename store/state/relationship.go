@@ -10,7 +10,7 @@ import (
 func (a *apply) setRelationship(p *command.SetRelationship) error {
 	u, err := load[command.Subject](a, subjects, key(a.Tenant, p.Subject))
 	switch {
-	case errors.Is(err, ErrNotFound) || err == nil && u.Blocked != "":
+	case errors.Is(err, ErrNotFound) || err == nil && !Person(u):
 		return refuse(NoSubject)
 	case err != nil:
 		return err

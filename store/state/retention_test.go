@@ -386,3 +386,46 @@ func TestStoredBytesStayFlat(t *testing.T) {
 		t.Errorf("state %x, want %x", got.hash, want.hash)
 	}
 }
+
+// Retention deletes what people have said of a person's hits, and leaves the lists alone.
+func TestRetentionAndLists(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.decidedAs("ses_1", state.Rejected)
+	w.ok(w.command(command.Type_JUDGE_HIT, "ten_a", &command.JudgeHit{Subject: "sub_ses_1", List: "own", Entry: "7", Judgement: &command.Judgement{Sum: hash("a")}}))
+	p := w.importOf("own", "lst_1", "", 10, "a")
+	p.Subject.CreatedNs = w.now
+	w.ok(w.command(command.Type_IMPORT_LIST, "ten_a", p))
+	w.ok(w.activated("own", "lst_1"))
+	w.kept(periods(1, 1, 60))
+	w.days(5*366 + 40)
+	if person, list := w.subject("sub_ses_1"), w.subject("sub_lst_1"); person.ErasedNs == 0 || list.ErasedNs != 0 {
+		t.Errorf("%v, %v", person, list)
+	}
+	w.view(func(v *state.View) {
+		if j, err := v.Judged("ten_a", "sub_ses_1", "own", "7"); err == nil {
+			t.Errorf("%v is left", j)
+		}
+	})
+}
+
+// Who turns out to be a person on file keeps the longer hold, and stays a customer.
+func TestLinkKeepsHoldAndRelationship(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.decidedAs("ses_1", state.Approved)
+	w.ok(w.hold("sub_ses_1", w.now+day))
+	w.ok(w.relation("sub_ses_1", state.Former, w.now-day))
+	w.collected("ses_2")
+	w.ok(w.hold("sub_ses_2", 0))
+	w.ok(w.relation("sub_ses_2", state.Customer, w.now))
+	w.ok(w.submit("ses_2"))
+	c := w.complete("ses_2", 1, state.Approved)
+	p := decoded[command.Complete](t, c)
+	p.SameAs = "sub_ses_1"
+	w.ok(w.with(c, p, "ses_2", "sub_ses_2"))
+	w.days(3)
+	refusedWith(t, w, w.erase("sub_ses_1"), state.OnHold, "ten_a")
+	if u := w.subject("sub_ses_1"); u.Relationship != state.Customer {
+		t.Errorf("%v", u)
+	}
+	w.clean()
+}

@@ -51,7 +51,7 @@ func (v *View) Outlive(tenant string, p *command.Periods, until int64, after str
 
 // outlives is nil where nothing of a subject goes.
 func (v *View) outlives(u *command.Subject, p *command.Periods, until int64) (*Outlived, error) {
-	if u.ErasedNs != 0 || u.Blocked != "" {
+	if u.ErasedNs != 0 || !Person(u) {
 		return nil, nil
 	}
 	g, err := going(v, u, p, v.Time())

@@ -1,0 +1,84 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"gatehouse/store/command"
+)
+
+// What a tenant has settled goes back with a restore, as far as that loses nothing.
+
+// policies of then, as today's keys seal them.
+func (h *heir) policies() error {
+	return h.each(policies, func(k, _ []byte) error {
+		then, err := load[command.Policy](h.rows, policies, k)
+		if err != nil {
+			return err
+		}
+		now, err := load[command.Policy](h.now, policies, k)
+		if errors.Is(err, ErrNotFound) || err == nil && !bytes.Equal(then.Sum, now.Sum) {
+			return nil
+		}
+		a := h.apply(then.Tenant)
+		a.put(policies, k, h.now.get(policies, k))
+		return errors.Join(err, h.write(&a.tx))
+	})
+}
+
+// retention deletes nothing that the periods of then or of today keep. Shorter ones that waited
+// then may have been withdrawn since: they are proposed again, or not at all.
+func (h *heir) retention() error {
+	return h.each(retentions, func(k, _ []byte) error {
+		tenant := string(k)
+		then, err1 := retention(h.rows, tenant)
+		now, err2 := retention(h.now, tenant)
+		if err := errors.Join(err1, err2); err != nil {
+			return err
+		}
+		a := h.apply(tenant)
+		a.del(deadlines, shorterFrom(tenant, then))
+		forgetProposal(then)
+		if p, n := then.Periods, now.Periods; p != nil && n != nil {
+			p.Pictures, p.Templates, p.Results = max(p.Pictures, n.Pictures), max(p.Templates, n.Templates), max(p.Results, n.Results)
+		}
+		return errors.Join(a.store(retentions, k, then), h.write(&a.tx))
+	})
+}
+
+// lists are those of today where a version of then is gone, as its key went with it. Everybody
+// is compared with all of such a list.
+func (h *heir) lists() error {
+	return h.each(lists, func(k, _ []byte) error {
+		then, err := load[command.List](h.rows, lists, k)
+		if err != nil {
+			return err
+		}
+		owner := func(v *command.ListVersion) []byte { return key(then.Tenant, v.Subject) }
+		if !slices.ContainsFunc(versions(then), func(v *command.ListVersion) bool { return h.now.get(subjects, owner(v)) == nil }) {
+			return nil
+		}
+		a := h.apply(then.Tenant)
+		for _, v := range versions(then) {
+			a.forgetList(v)
+		}
+		now, err := load[command.List](h.now, lists, k)
+		if errors.Is(err, ErrNotFound) {
+			a.del(lists, k)
+			return h.write(&a.tx)
+		}
+		if err != nil {
+			return err
+		}
+		for _, v := range versions(now) {
+			a.put(subjects, owner(v), h.now.get(subjects, owner(v)))
+		}
+		for _, f := range listFiles(now) {
+			a.put(blobs, key(f.Blob), k)
+		}
+		now.Without, now.Repeat = then.Without, nil
+		a.repeat(now)
+		return errors.Join(a.saveList(now), h.write(&a.tx))
+	})
+}
