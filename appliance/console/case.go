@@ -108,6 +108,9 @@ func (v *visit) step(action, outcome, reason string) string {
 	if action == "decide" {
 		text = stateText(outcome)
 	}
+	if reason == string(state.ListChanged) {
+		return text + ": a screening list has changed"
+	}
 	for _, r := range v.Reviews.Reasons() {
 		if r.Code == reason && reason != "" {
 			return text + ": " + r.Text
@@ -132,7 +135,7 @@ func (v *visit) shownWith(p *ui.Case, s *session.Session, c *review.Case) error 
 		return err
 	}
 	p.Fields = fields(seen.Document.Fields)
-	screened, err := v.Sessions.Screened(v.who.Tenant, s.Id)
+	screened, err := v.Sessions.Screened(v.ctx(), v.who.Tenant, s.Id)
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of, list, entry, j
 	if row.LeaseNs <= now || row.Holder.GetId() != c.Client {
 		return nil, act.Refusal(state.NotClaimed)
 	}
-	r, err := s.sessions.Screened(c.Tenant, row.Session)
+	r, err := s.sessions.Screened(ctx, c.Tenant, row.Session)
 	if err != nil {
 		return nil, err
 	}
@@ -45,8 +45,8 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of, list, entry, j
 
 // cleared: nobody is approved whom a list could name, until somebody has said that it does
 // not.
-func (s *Service) cleared(tenant, session string) error {
-	r, err := s.sessions.Screened(tenant, session)
+func (s *Service) cleared(ctx context.Context, tenant, session string) error {
+	r, err := s.sessions.Screened(ctx, tenant, session)
 	if err != nil || r == nil || r.Alerts() == 0 {
 		return err
 	}

@@ -82,7 +82,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		return nil, err
 	}
 	if d.Outcome == state.Approved {
-		if err := s.cleared(c.Tenant, row.Session); err != nil {
+		if err := s.cleared(ctx, c.Tenant, row.Session); err != nil {
 			return nil, err
 		}
 	}
@@ -213,6 +213,8 @@ func (s *Service) closed(c access.Caller, of string, t command.Type, err error) 
 	switch votes := state.Votes(row); {
 	case row.State == state.CaseWaiting:
 		return problem.New(problem.CaseClosed, "the case is waiting for new pictures").To("wait until they are here; if none come, the case returns to the queue")
+	case row.State == state.CaseDecided && len(votes) == 0:
+		return problem.New(problem.CaseClosed, "the case is closed: no screening list names this customer any more").To("reopen it to decide it yourself")
 	case row.State == state.CaseDecided && t != command.Type_REOPEN_CASE:
 		return problem.New(problem.CaseClosed, "the case is already %s", votes[len(votes)-1].Outcome).To("reopen it to decide it again")
 	case row.State == state.CaseOpen && t == command.Type_REOPEN_CASE:

@@ -1,7 +1,6 @@
 package screen
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -412,13 +411,7 @@ func (s *Service) Since(tenant, session string, u *keys.Subject, r *Result) (*Re
 		if err := json.Unmarshal(b, &h); err != nil {
 			return nil, err
 		}
-		if r == nil {
-			r = &Result{Lists: []Source{}}
-		}
-		r.Hits = append(slices.DeleteFunc(r.Hits, func(o Hit) bool { return o.List == h.List && o.Entry == h.Entry }), h)
-	}
-	if len(later) > 0 {
-		slices.SortStableFunc(r.Hits, func(a, b Hit) int { return cmp.Compare(b.Score, a.Score) })
+		r = r.With(h)
 	}
 	return r, nil
 }

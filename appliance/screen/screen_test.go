@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -168,5 +169,26 @@ func TestRefusedList(t *testing.T) {
 	must(t, w.blobs.Walk(context.Background(), func(name string, _ int64) error { t.Errorf("the file %s is left", name); return nil }))
 	if _, err := w.deliver(c, "", map[string][]byte{"a.csv": own}, sha256.Sum256(own)); err != nil {
 		t.Errorf("a published hash: %v", err)
+	}
+}
+
+// However many entries somebody was found not to be, the next one alerts.
+func TestAlertBehindManyHits(t *testing.T) {
+	w := founded(t)
+	w.person("anna")
+	const namesakes = 25
+	own := "id,type,name,birth_date\n"
+	for i := range namesakes {
+		own += fmt.Sprintf("p-%d,person,Anna Maria Eriksson,1974-08-12\n", i)
+	}
+	w.activated(bank, "own", map[string][]byte{"own.csv": []byte(own)})
+	for _, want := range []int{20, namesakes - 20, 0} {
+		r := w.search(w.lists, bank, "sub_anna", anna())
+		if r.Alerts() != want || len(r.Hits) != 20 {
+			t.Fatalf("%d alerts among %d hits, want %d", r.Alerts(), len(r.Hits), want)
+		}
+		for i := range r.Hits {
+			must(t, w.lists.Judge(t.Context(), officer(bank, "a"), "sub_anna", &r.Hits[i], screen.Other, nil))
+		}
 	}
 }

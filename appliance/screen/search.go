@@ -1,6 +1,7 @@
 package screen
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -84,12 +85,14 @@ const (
 func (r *Result) Alerts() int {
 	n := 0
 	for _, h := range r.Hits {
-		if h.Alert && h.Judged != Other {
+		if h.open() {
 			n++
 		}
 	}
 	return n
 }
+
+func (h *Hit) open() bool { return h.Alert && h.Judged != Other }
 
 const (
 	// mostHits are kept of one comparison, and so much of each: a result has 256 KiB in the log.
@@ -152,15 +155,59 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 		if e == nil || e.Until != "" && e.Until < start.UTC().Format(time.DateOnly) {
 			continue
 		}
-		if alert := bar.alerts(h, e); len(r.Hits) < mostHits && (alert || h.Score >= match.Note || h.Certain) {
+		if alert := bar.alerts(h, e); alert || h.Score >= match.Note || h.Certain {
 			r.Hits = append(r.Hits, hitOf(h, e, alert))
 		}
 	}
 	if err := s.judged(tenant, subject, r.Hits); err != nil {
 		return nil, err
 	}
+	r.trim()
 	r.TookMS = float64(s.Now().Sub(start).Microseconds()/100) / 10
 	return r, nil
+}
+
+// trim to mostHits. Alerts come first, however many hits with a higher score are none.
+func (r *Result) trim() {
+	alerts := min(r.Alerts(), mostHits)
+	room := map[bool]int{true: alerts, false: mostHits - alerts}
+	r.Hits = slices.DeleteFunc(r.Hits, func(h Hit) bool {
+		room[h.open()]--
+		return room[h.open()] < 0
+	})
+}
+
+// With the hits of a later comparison that alert; r may be nil. They replace those of entries that
+// have changed.
+func (r *Result) With(later ...Hit) *Result {
+	for _, h := range later {
+		if !h.Alert {
+			continue
+		}
+		if r == nil {
+			r = &Result{Lists: []Source{}}
+		}
+		i := slices.IndexFunc(r.Hits, func(o Hit) bool { return o.List == h.List && o.Entry == h.Entry })
+		switch {
+		case i < 0:
+			r.Hits = append(r.Hits, h)
+		case r.Hits[i].Sum != h.Sum || !r.Hits[i].Alert:
+			r.Hits[i] = h
+		}
+		slices.SortStableFunc(r.Hits, func(a, b Hit) int { return cmp.Compare(b.Score, a.Score) })
+	}
+	return r
+}
+
+// Versions of the lists that were asked; r may be nil.
+func (r *Result) Versions() *command.Screened {
+	all := &command.Screened{}
+	if r != nil {
+		for _, l := range r.Lists {
+			all.Versions = append(all.Versions, l.Version)
+		}
+	}
+	return all
 }
 
 func hitOf(h match.Hit, e *list.Entry, alert bool) Hit {

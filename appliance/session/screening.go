@@ -1,6 +1,7 @@
 package session
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 
@@ -9,12 +10,13 @@ import (
 	"gatehouse/appliance/verify"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
 // Screened gives whom the lists named that a session's person could be, with what people have
 // said of it since; nil where the tenant had no lists.
-func (s *Service) Screened(tenant, session string) (*screen.Result, error) {
+func (s *Service) Screened(ctx context.Context, tenant, session string) (*screen.Result, error) {
 	row, err := s.session(tenant, session)
 	if err != nil {
 		return nil, err
@@ -41,15 +43,35 @@ func (s *Service) Screened(tenant, session string) (*screen.Result, error) {
 	if err != nil {
 		return nil, damaged(err, "the result of session "+session)
 	}
-	var kept struct{ Screening *screen.Result }
-	if err := json.Unmarshal(b, &kept); err != nil {
-		return nil, damaged(err, "the result of session "+session)
+	defer clear(b)
+	return s.hits(ctx, row, u, b)
+}
+
+// hits of a result's detail, and those since. Whom people may yet approve is compared again
+// now: the lists may have changed while the session was rejected or waited for a picture, and
+// a result has room for some alerts only.
+func (s *Service) hits(ctx context.Context, row *command.Session, u *keys.Subject, detail []byte) (*screen.Result, error) {
+	var kept struct {
+		Document  *document.Document
+		Screening *screen.Result
 	}
-	all, err := s.Screening.Since(tenant, session, u, kept.Screening)
+	if err := json.Unmarshal(detail, &kept); err != nil {
+		return nil, damaged(err, "the result of session "+row.Id)
+	}
+	all, err := s.Screening.Since(row.Tenant, row.Id, u, kept.Screening)
 	if err != nil {
-		return nil, damaged(err, "the hits of session "+session)
+		return nil, damaged(err, "the hits of session "+row.Id)
 	}
-	return all, s.Screening.Judged(tenant, row.Subject, all)
+	if row.State == state.InReview {
+		now, err := s.Screening.Search(ctx, row.Tenant, row.Subject, verify.Holder(kept.Document))
+		if err != nil {
+			return nil, err
+		}
+		if now != nil {
+			all = all.With(now.Hits...)
+		}
+	}
+	return all, s.Screening.Judged(row.Tenant, row.Subject, all)
 }
 
 // Holder of a decided session's document, by whom screening lists are searched.

@@ -57,12 +57,12 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 	if err := s.Seen(ctx, c, row.Subject, seen); err != nil {
 		return nil, err
 	}
-	return s.shownTo(c, row, b)
+	return s.shownTo(ctx, c, row, u, b)
 }
 
 // shownTo leaves out of a result whom the face and the name are like, unless its reader
 // may search for them; and who was erased since.
-func (s *Service) shownTo(c access.Caller, row *command.Session, detail []byte) (json.RawMessage, error) {
+func (s *Service) shownTo(ctx context.Context, c access.Caller, row *command.Session, u *keys.Subject, detail []byte) (_ json.RawMessage, err error) {
 	var kept struct {
 		Document  json.RawMessage  `json:"document"`
 		Face      json.RawMessage  `json:"face"`
@@ -75,19 +75,17 @@ func (s *Service) shownTo(c access.Caller, row *command.Session, detail []byte) 
 	if !Staff(c) {
 		kept.Likeness, kept.Screening = nil, nil
 		if row.State != state.Approved && !c.First {
-			var err error
 			if kept.Face, err = veilFace(kept.Face); err != nil {
 				return nil, err
 			}
 		}
+	} else if kept.Screening, err = s.hits(ctx, row, u, detail); err != nil {
+		return nil, err
 	}
 	if l := kept.Likeness; l != nil {
 		if err := s.allStanding(c.Tenant, l); err != nil {
 			return nil, err
 		}
-	}
-	if err := s.Screening.Judged(c.Tenant, row.Subject, kept.Screening); err != nil {
-		return nil, err
 	}
 	return json.Marshal(kept)
 }

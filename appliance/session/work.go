@@ -41,6 +41,16 @@ const suspected = 16
 // Work is one attempt at a job: the evidence is read back, verified, and the
 // decision agreed on, in one command with its events.
 func (s *Service) Work(ctx context.Context, j jobs.Job) error {
+	for {
+		// Screening lists change a few times a day: it is not worth keeping what was measured.
+		err := s.work(ctx, j)
+		if r := (act.Refused{}); !errors.As(err, &r) || r.Refusal != state.ScreenAgain {
+			return err
+		}
+	}
+}
+
+func (s *Service) work(ctx context.Context, j jobs.Job) error {
 	row, err := s.session(j.Tenant, j.Session)
 	if errors.Is(err, problem.New(problem.NotFound, "")) || err == nil && (row.State != state.Submitted || row.Attempt != j.Attempt) {
 		return nil // erased meanwhile, or a load test's that is over
@@ -364,6 +374,9 @@ func (s *Service) complete(ctx context.Context, c access.Caller, row *command.Se
 	}
 	if p.Identity, err = screen.Keep(u, row.Id, r.Holder); err != nil {
 		return err
+	}
+	if p.Identity != nil {
+		p.Screened = r.Screening.Versions()
 	}
 	switch came {
 	case state.Approved:

@@ -30,6 +30,7 @@ var since = map[any]uint32{
 	"Complete.same_as":             4,
 	"Complete.triage":              4,
 	"Complete.identity":            4,
+	"Complete.screened":            4,
 	"Session.ambiguous":            4,
 	"Session.metadata":             4,
 	"Session.pairs":                4,

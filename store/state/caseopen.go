@@ -29,6 +29,9 @@ func (a *apply) openCase(s *command.Session, t *command.Triage, event, why strin
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: t, Desk: t.Desk, Reasons: s.Reasons}
 	if had, err := load[command.Case](a, cases, key(s.Tenant, s.Id)); err == nil {
 		c.Steps, c.Earlier = had.Steps, had.Earlier
+		if why == listChanged { // the votes so far were on another question
+			a.step(c, &command.Step{Action: StepReopen, Reason: why})
+		}
 		// Other pictures are no way around what the first ones asked for.
 		if t.Second = t.Second || had.Triage.Second; had.Triage.Priority < t.Priority {
 			t.Priority, t.WithinNs = had.Triage.Priority, had.Triage.WithinNs

@@ -82,6 +82,7 @@ const (
 	OverQuota          Refusal = "over_quota"
 	OverReserved       Refusal = "over_reserved" // more of the workers than can be
 	NoList             Refusal = "no_list"
+	ScreenAgain        Refusal = "screen_again" // a list has changed since the name was compared
 	ListChanged        Refusal = "list_changed" // since its proposer has read it
 	ListInForce        Refusal = "list_in_force"
 	SecondPerson       Refusal = "second_person" // another one must do it

@@ -54,6 +54,24 @@ func (a *apply) repeatScreening(p *command.RepeatScreening) error {
 	return a.saveList(l)
 }
 
+// screened refuses a name that was compared before a list changed: the repetition passes over
+// sessions that are being worked on, so that nobody would ever look again.
+func (a *apply) screened(with *command.Screened) (err error) {
+	if with == nil {
+		return nil
+	}
+	a.scan(lists, under(a.Tenant), nil, func(k, v []byte) bool {
+		l := &command.List{}
+		if err = proto.Unmarshal(v, l); err != nil {
+			err = corrupt(lists, k, err)
+		} else if Applies(l) && !slices.Contains(with.Versions, l.Active.Id) {
+			err = refuse(ScreenAgain)
+		}
+		return err == nil
+	})
+	return err
+}
+
 func raisedRow(tenant string, h *command.Raised) []byte {
 	return key(tenant, h.Session, h.List, h.Entry)
 }
@@ -71,6 +89,9 @@ func raisedFor(r scanner, tenant, session string) (all []*command.Raised, err er
 	})
 	return all, err
 }
+
+// listChanged is why the case of a customer is opened.
+const listChanged = string(ListChanged)
 
 // raiseHit unless it is known, or nobody's any more. Who was approved waits for a person
 // again.
@@ -102,7 +123,7 @@ func (a *apply) raiseHit(h *command.Raised, p *command.RepeatScreening, event st
 	if !slices.Contains(s.Reasons, p.Reason) {
 		s.Reasons = append(s.Reasons, p.Reason)
 	}
-	e, err := a.openCase(s, p.Triage, event, "list_changed")
+	e, err := a.openCase(s, p.Triage, event, listChanged)
 	if err != nil {
 		return false, err
 	}
@@ -157,8 +178,21 @@ func (a *apply) withdraw(h *command.Raised) (bool, error) {
 		return true, a.store(raised, raisedRow(a.Tenant, rest[0]), rest[0])
 	}
 	c, err := a.caseOf(h.Session)
-	if err != nil || c.State != CaseOpen || len(Votes(c)) > 0 {
+	if err != nil || c.State != CaseOpen || begun(c) {
 		return true, err
 	}
 	return true, a.conclude(c, Approved)
+}
+
+// begun says whether people have had a say in a case since a list opened it.
+func begun(c *command.Case) bool {
+	for _, s := range slices.Backward(c.Steps) {
+		switch s.Action {
+		case StepDecide, StepRetake:
+			return true
+		case StepReopen:
+			return s.Reason != listChanged
+		}
+	}
+	return false
 }

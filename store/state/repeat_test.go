@@ -89,3 +89,37 @@ func TestScreenedAgainInReview(t *testing.T) {
 	}
 	w.sound()
 }
+
+// Who has approved a customer before may decide on a hit; and what people have reopened is
+// not approved because an entry goes.
+func TestScreenedAgainAfterPeopleDecided(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.inReview("ses_1", nil)
+	decide := func(outcome string) {
+		t.Helper()
+		w.ok(w.claim("ses_1", "cli_anna"))
+		w.ok(w.vote("ses_1", "cli_anna", outcome))
+	}
+	is := func(want string) {
+		t.Helper()
+		if s := w.session("ses_1"); s.State != want {
+			t.Fatalf("%v, want %s", s, want)
+		}
+		w.sound()
+	}
+	decide(state.Approved)
+	w.ok(w.imported("un", "lst_1", "", 100, "monday"))
+	w.ok(w.activated("un", "lst_1"))
+	raise := func() { w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Raised: raised("ses_1", "a")})) }
+	withdraw := func() { w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Withdrawn: raised("ses_1", "a")})) }
+	raise()
+	withdraw()
+	is(state.Approved)
+
+	raise()
+	decide(state.Rejected)
+	is(state.Rejected)
+	w.ok(w.reopenCase("ses_1", "cli_anna"))
+	withdraw()
+	is(state.InReview)
+}

@@ -297,6 +297,9 @@ func (a *apply) complete(p *command.Complete) error {
 			return err
 		}
 	}
+	if err := a.screened(p.Screened); err != nil {
+		return err
+	}
 	if p.SameAs != "" {
 		if p.Outcome != Approved {
 			return refuse(Malformed)

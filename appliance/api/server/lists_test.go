@@ -98,6 +98,34 @@ func TestListedPerson(t *testing.T) {
 	}
 }
 
+// Nobody compares a rejected person with a new list. If the case is reopened, it has the hit.
+func TestListedWhileRejected(t *testing.T) {
+	_, home := tenant(t)
+	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	p := appliancetest.Evidence(t)
+	var id string
+	for _, name := range []string{"customer 1", "customer 2"} { // the second is a duplicate
+		id = op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, name, p.Document, p.Selfie)).Want(t, 200).Text(t, "id")
+	}
+	of := "cas_" + strings.TrimPrefix(id, "ses_")
+	result := func() *appliancetest.Answer {
+		return officer.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: compliance").Want(t, 200)
+	}
+	step(t, officer, of, "claim", nil).Want(t, 200)
+	step(t, officer, of, "decision", map[string]string{"outcome": "rejected", "reason": "listed"}).Want(t, 200)
+	read := result()
+	l := imported(t, officer, "w-1,person,"+read.Text(t, "document.mrz.fields.given_names")+" "+read.Text(t, "document.mrz.fields.surname"))
+	officer.Do(t, "POST", "/v1/lists/watch/activate", l.choice()).Want(t, 200)
+
+	step(t, officer, of, "reopen", map[string]string{"note": "a mistake"}).Want(t, 200)
+	step(t, officer, of, "claim", nil).Want(t, 200)
+	step(t, officer, of, "decision", map[string]string{"outcome": "approved", "reason": "not_listed"}).Refused(t, "case-closed")
+	var shown struct{ Screening screeningAnswer }
+	if result().JSON(t, &shown); shown.Screening.Alerts != 1 {
+		t.Errorf("%+v", shown)
+	}
+}
+
 // A name is screened without a session.
 func TestScreenName(t *testing.T) {
 	_, home := tenant(t)

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/identify"
 	"gatehouse/appliance/problem"
+	"gatehouse/appliance/screen"
 	"gatehouse/cluster"
 	"gatehouse/engine/gallery"
 	"gatehouse/store/blob"
@@ -79,7 +80,7 @@ func problemOf(err error) *problem.Problem {
 		return problem.New(problem.Busy, "the gallery or its graph is being built; 'gatehouse gallery stats' shows the progress")
 	case errors.Is(err, gallery.ErrNoGraph):
 		return problem.New(problem.NoGraph, "there is no graph of the subjects in memory").In("engine")
-	case errors.Is(err, keys.ErrSealed), errors.Is(err, gallery.ErrClosed):
+	case errors.Is(err, keys.ErrSealed), errors.Is(err, screen.ErrLoading), errors.Is(err, gallery.ErrClosed):
 		return problem.New(problem.Sealed, "the node is sealed")
 	case errors.Is(err, keys.ErrErased):
 		return problem.New(problem.SubjectErased, "the person was erased")

@@ -1,0 +1,42 @@
+package appliance_test
+
+import (
+	"slices"
+	"sync"
+	"testing"
+
+	"gatehouse/appliance/access"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/command"
+)
+
+// A list that is activated between the look at the name and the decision counts.
+func TestListedBeforeTheDecision(t *testing.T) {
+	n, in := inside(t)
+	in.Jobs().Pause()
+	home := n.Tenant(t)
+	officer := home.Key(t, access.Operator, access.Compliance)
+	first, second := waiting(t, in, home), waiting(t, in, home)
+	if err := in.Sessions().Work(t.Context(), first); err != nil {
+		t.Fatal(err)
+	}
+	holder, err := in.Sessions().Holder(first.Tenant, first.Session)
+	if err != nil {
+		t.Fatal(err)
+	}
+	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+holder.Names[0])).Want(t, 201).Text(t, "waiting.id")
+	activate := sync.OnceFunc(func() {
+		officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
+	})
+	s := beside(in, func(cmd *command.Command) {
+		if cmd.Type == command.Type_COMPLETE {
+			activate()
+		}
+	})
+	if err := s.Work(t.Context(), second); err != nil {
+		t.Fatal(err)
+	}
+	if state, rules := outcome(t, officer, second.Session); state != "review" || !slices.Contains(rules, "screening.no_hit.failed") {
+		t.Errorf("%s %v", state, rules)
+	}
+}
