@@ -50,6 +50,17 @@ func serve(t *testing.T, flags ...string) *served {
 	t.Helper()
 	s := &served{dir: t.TempDir()}
 	s.Program = crash.Program{Binary: binary, Data: filepath.Join(s.dir, "data"), Log: &s.log, Flags: flags}
+	s.endWith(t)
+	s.start(t)
+	if s.SetupCode == "" || s.Sealed {
+		t.Fatalf("a new node: %+v", s.Node)
+	}
+	succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
+	return s
+}
+
+// endWith the test; where that has failed, the log is shown.
+func (s *served) endWith(t *testing.T) {
 	t.Cleanup(func() {
 		if s.Node != nil {
 			s.Kill()
@@ -58,12 +69,6 @@ func serve(t *testing.T, flags ...string) *served {
 			t.Logf("the node said:\n%s", s.log.String())
 		}
 	})
-	s.start(t)
-	if s.SetupCode == "" || s.Sealed {
-		t.Fatalf("a new node: %+v", s.Node)
-	}
-	succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
-	return s
 }
 
 func (s *served) start(t *testing.T) {

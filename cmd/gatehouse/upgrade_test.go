@@ -71,14 +71,7 @@ func TestUpgradeFromVersion1(t *testing.T) {
 	old := release(t, earlier.Version1)
 	s := &served{dir: t.TempDir()}
 	s.Program = crash.Program{Binary: old, Data: filepath.Join(s.dir, "data"), Log: &s.log}
-	t.Cleanup(func() {
-		if s.Node != nil {
-			s.Kill()
-		}
-		if t.Failed() {
-			t.Logf("the node said:\n%s", s.log.String())
-		}
-	})
+	s.endWith(t)
 	s.start(t)
 	succeed(t, "setup", "--server", s.Address, "--ca", s.CA, "--code", s.SetupCode, "--organisation", "Bank", "--profile", s.profile("admin"))
 	s.enrol(t, "branch", "operator", "auditor")

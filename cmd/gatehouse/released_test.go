@@ -1,0 +1,79 @@
+package main_test
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/appliancetest/crash"
+)
+
+// Release 0.2.0 has written this directory, with its own models and runtime. It has a customer,
+// the same face in review, and an erased person who is on the blocklist. Beside it are its key
+// file, two profiles, a checkpoint, and what the release answered. Its certificate ends in 2036.
+const (
+	releasedDirectory = "testdata/directory.0.2.0.tar.gz"
+	releasedSelfie    = "ccb078e9917af60c5f664b03fdc38d3eb935dfe9560946cd319e92f818aba227" // SHA-256
+)
+
+// All that the release has stored is there, before and after the upgrade is finalised, and
+// today's models find the faces that its models have enrolled.
+func TestDirectoryOfTheRelease(t *testing.T) {
+	t.Parallel()
+	s := &served{dir: t.TempDir()}
+	in := func(name string) string { return filepath.Join(s.dir, name) }
+	if out, err := exec.Command("tar", "-xzf", releasedDirectory, "-C", s.dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s.Program = crash.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
+	s.endWith(t)
+	answered := func(name string) shownSession { return one[shownSession](t, string(readFile(t, in(name+".json")))) }
+	customer, doubtful, erased := answered("approved"), answered("review"), answered("erased")
+	type list struct {
+		Candidates []struct{ Similarity float64 }
+	}
+	type found struct{ Subjects, Blocklist list }
+	holds := func() {
+		t.Helper()
+		for _, was := range []shownSession{customer, doubtful} {
+			if now := does[shownSession](t, s, "branch", "session", "get", was.ID); now.State != was.State || !slices.Equal(now.Evidence, was.Evidence) {
+				t.Errorf("%+v, it was %+v", now, was)
+			}
+			s.as(t, "branch", "session", "result", was.ID, "--purpose", "audit").code0(t)
+		}
+		s.as(t, "branch", "session", "evidence", customer.ID, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
+		if sum := fmt.Sprintf("%x", sha256.Sum256(readFile(t, in("selfie.jpg")))); sum != releasedSelfie {
+			t.Errorf("the selfie is %s", sum)
+		}
+		if o := s.as(t, "branch", "session", "result", erased.ID, "--purpose", "audit"); o.code == 0 || !strings.Contains(o.stderr, "erased") {
+			t.Errorf("who was erased: %+v", o)
+		}
+		if c := does[found](t, s, "branch", "gallery", "search", in("selfie.jpg"), "--purpose", "audit").Subjects.Candidates; len(c) == 0 || c[0].Similarity < 0.999 {
+			t.Errorf("the customer's own selfie finds %+v", c)
+		}
+		if f := does[found](t, s, "branch", "gallery", "search", samples+"biden.jpg", "--purpose", "audit"); len(f.Blocklist.Candidates) != 1 || len(f.Subjects.Candidates) != 0 {
+			t.Errorf("who is erased and blocked: %+v", f)
+		}
+		if !does[struct{ Consistent bool }](t, s, "branch", "audit", "consistency", in("checkpoint")).Consistent {
+			t.Error("the log does not extend that of the release")
+		}
+	}
+	s.start(t)
+	holds()
+	s.as(t, "admin", "cluster", "finalise").code0(t)
+	of := "cas_" + strings.TrimPrefix(doubtful.ID, "ses_")
+	for end := time.Now().Add(2 * time.Minute); s.as(t, "branch", "case", "claim", of).code != 0; time.Sleep(100 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatal("the session in review has no case")
+		}
+	}
+	s.stop(t)
+	s.start(t)
+	holds()
+	s.stop(t)
+}
