@@ -149,6 +149,8 @@ eval-screening:
 bench: gatehouse
 	go run ./cmd/eval speed
 	go run ./cmd/eval service
+	go run ./cmd/eval console
+	go run ./cmd/eval keys
 
 # The console in a browser, by keys alone, and its queue with 100,000 open cases.
 bench-console: gatehouse
@@ -159,6 +161,7 @@ bench-console: gatehouse
 bench-gallery: gatehouse
 	cd cmd/eval/peers && go build -trimpath -buildvcs=false -o ../../../build/bench/hnswpeer ./hnsw
 	go run ./cmd/eval gallery
+	go run ./cmd/eval graph
 
 # A million events: appended, searched for, exported, verified, forwarded.
 bench-audit: gatehouse

@@ -43,6 +43,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   speed      measure time and memory, on pictures that it makes itself
   service    measure the built program as a node, on a disk
   gallery    search for faces beside other programs; takes 7 GB of disk
+  graph      the same with graphs, beside hnswlib, FAISS, usearch and coder/hnsw
   audit      fill an audit log, search, export, verify and forward it
   cluster    agree on writes, beside etcd and rqlite; takes 1 GB of disk
   scale      start a node with a million sessions, join another to it, restore it; 60 GB
@@ -148,6 +149,9 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"gallery": func(ctx context.Context, r *figure.Report) error {
 			return gallery.Run(ctx, r, gallery.Options{Only: f.only, Rows: f.rows, Long: f.long, Quick: f.quick})
 		},
+		"graph": func(ctx context.Context, r *figure.Report) error {
+			return gallery.Graphs(ctx, r, gallery.Options{Rows: f.rows, Long: f.long, Quick: f.quick})
+		},
 		"audit": func(ctx context.Context, r *figure.Report) error {
 			return audit.Run(ctx, r, audit.Options{Program: f.binary, Only: f.only, Events: f.rows, Long: f.long, Quick: f.quick})
 		},
@@ -180,15 +184,15 @@ func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
 	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, peers, screening)")
-	fs.StringVar(&f.only, "only", "", "this `PART` alone: of accuracy faces, mrz or liveness; of service api, writes, uploads, start, webhooks, capacity or neighbours; of gallery exact, graph or ready; of audit append, search, bundle, proofs or forward; of clients python, typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed or again")
+	fs.StringVar(&f.only, "only", "", "this `PART` alone: of accuracy faces, mrz or liveness; of service api, writes, uploads, start, webhooks, capacity, saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed or again")
 	fs.StringVar(&f.doc, "doc", "", "write what is measured into this Markdown `FILE` too: accuracy the page, others their section of it")
 	fs.BoolVar(&f.fresh, "fresh", false, "make all templates anew instead of using the kept ones")
 	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones)")
 	fs.StringVar(&f.binary, "binary", "./gatehouse", "the built `FILE` that is measured (speed, service, audit, scale, clients, console)")
-	fs.BoolVar(&f.quick, "quick", false, "a shorter run, whose figures vary more (service, gallery, cluster, zones, console, screening), or a log of 100,000 events (audit)")
-	fs.IntVar(&f.rows, "rows", 0, "search `N` rows instead of 100,000 and then 1,000,000 (gallery), or fill a log of N events instead of 1,000,000 (audit), or hide a part of N zones instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys)")
+	fs.BoolVar(&f.quick, "quick", false, "a shorter run, whose figures vary more (service, gallery, graph, cluster, zones, console, screening), or a log of 100,000 events (audit)")
+	fs.IntVar(&f.rows, "rows", 0, "search `N` rows instead of 100,000 and then 1,000,000 (gallery, graph), or fill a log of N events instead of 1,000,000 (audit), or hide a part of N zones instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys)")
 	fs.Uint64Var(&f.seed, "seed", 0, "invent other persons, by `N` (screening)")
-	fs.BoolVar(&f.long, "long", false, "other dimensions and the graph at 1,000,000 rows too: hours (gallery); 10,000,000 events (audit)")
+	fs.BoolVar(&f.long, "long", false, "all at 1,000,000 rows too: hours (gallery, graph); 10,000,000 events (audit)")
 	fs.StringVar(&f.cluster.Dir, "dir", filepath.Join(figure.BuildDir, "bench-cluster"), "`DIR` for all data directories, on the disk that is to be measured (cluster)")
 	fs.StringVar(&f.cluster.Etcd, "etcd", filepath.Join(figure.BuildDir, "bench", "etcdpeer"), "the built `FILE` of cmd/eval/peers (cluster)")
 	fs.StringVar(&f.cluster.Rqlited, "rqlited", "", "rqlite's server, a `FILE`; else the one on PATH (cluster)")

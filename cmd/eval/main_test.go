@@ -64,8 +64,10 @@ func TestGalleryWithoutPeers(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("PATH", "")
 	var out, errOut bytes.Buffer
-	if code := run(context.Background(), []string{"gallery", "--rows", "1000", "--quick"}, &out, &errOut); code != 0 {
-		t.Fatalf("exit code %d: %s", code, errOut.String())
+	for _, verb := range []string{"gallery", "graph"} {
+		if code := run(context.Background(), []string{verb, "--rows", "1000", "--quick"}, &out, &errOut); code != 0 {
+			t.Fatalf("%s: exit code %d: %s", verb, code, errOut.String())
+		}
 	}
 	for _, want := range []string{
 		"cannot be had here (no-python3", "figure gallery_over_faiss_flat_1k_1core - ratio goal >= 4 skipped:no-peer", "figure gallery_recall1_1k - ratio goal >= 1 skipped:no-peer",

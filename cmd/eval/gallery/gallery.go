@@ -34,74 +34,104 @@ func usualSizes() []int { return []int{100_000, 1_000_000} }
 
 // Options of a run.
 type Options struct {
-	Only  string // exact, graph or ready; "": all
+	Only  string // exact or ready; "": all
 	Rows  int    // 0: 100,000 and then 1,000,000
 	Long  bool   // other dimensions, and the graph of 1,000,000 too
 	Quick bool
 }
 
-// Run is behind make bench-gallery.
+// Run measures the exact search, and how soon a node has its galleries.
 func Run(ctx context.Context, r *figure.Report, o Options) error {
-	sizes := usualSizes()
-	switch {
-	case o.Only != "" && o.Only != "exact" && o.Only != "graph" && o.Only != "ready":
-		return fmt.Errorf("%w: --only %q; use exact, graph or ready", figure.ErrUsage, o.Only)
-	case o.Rows < 0 || o.Rows > gallery.MaxRows || o.Rows > 0 && o.Rows < leastRows:
-		return fmt.Errorf("%w: --rows %d; %d to %d are possible", figure.ErrUsage, o.Rows, leastRows, gallery.MaxRows)
-	case o.Rows > 0:
-		sizes = []int{o.Rows}
+	if o.Only != "" && o.Only != "exact" && o.Only != "ready" {
+		return fmt.Errorf("%w: --only %q; use exact or ready", figure.ErrUsage, o.Only)
 	}
-	s := &comparison{Report: r, dir: filepath.Join(figure.BuildDir, "peers", "faces"), long: o.Long, quick: o.Quick}
-	fmt.Fprintf(r.Out, "%s, %d cores; kernel %s.\n\n", machine.Processor(), runtime.NumCPU(), gallery.Kernels()[0])
+	s, sizes, err := compare(r, o)
+	if err != nil {
+		return err
+	}
 	if o.Only == "ready" {
 		if err := os.MkdirAll(s.dir, 0o755); err != nil {
 			return err
 		}
 		return s.ready(ctx, sizes[len(sizes)-1])
 	}
-	if err := s.findPeers(ctx); err != nil {
-		return err
-	}
-	r.Declare(figure.Goal("gallery_others_busy", "%", 1, "<=", 5))
-	others, err := machine.WatchOthers()
+	return s.beside(ctx, "gallery_others_busy", func() error {
+		for _, rows := range sizes {
+			for _, dimension := range []int{perception.Dimension, 512, 128} {
+				if dimension != perception.Dimension && !s.short(rows) {
+					continue
+				}
+				if err := s.exact(ctx, rows, dimension); err != nil {
+					return fmt.Errorf("exact search of %d rows with %d dimensions: %w", rows, dimension, err)
+				}
+			}
+		}
+		if o.Only == "" {
+			if err := s.ready(ctx, sizes[len(sizes)-1]); err != nil {
+				return fmt.Errorf("a node's galleries: %w", err)
+			}
+		}
+		return nil
+	})
+}
+
+// Graphs measures the approximate search.
+func Graphs(ctx context.Context, r *figure.Report, o Options) error {
+	s, sizes, err := compare(r, o)
 	if err != nil {
 		return err
 	}
-	for _, rows := range sizes {
-		for _, dimension := range []int{perception.Dimension, 512, 128} {
-			if o.Only == "graph" || dimension != perception.Dimension && !s.short(rows) {
+	return s.beside(ctx, "graph_others_busy", func() error {
+		for _, rows := range sizes {
+			if s.short(rows) {
+				if err := s.graph(ctx, rows); err != nil {
+					return fmt.Errorf("graph of %d rows: %w", rows, err)
+				}
 				continue
 			}
-			if err := s.exact(ctx, rows, dimension); err != nil {
-				return fmt.Errorf("exact search of %d rows with %d dimensions: %w", rows, dimension, err)
-			}
-		}
-		switch {
-		case o.Only == "exact":
-		case s.short(rows):
-			if err := s.graph(ctx, rows); err != nil {
-				return fmt.Errorf("graph of %d rows: %w", rows, err)
-			}
-		default: // to build the others' takes most of an hour
-			for cores := 1; cores <= mostCores; cores++ {
+			for cores := 1; cores <= mostCores; cores++ { // to build the others' takes hours
 				name := fmt.Sprintf("graph_over_hnswlib_%s_%dcore", figure.Size(rows), cores)
 				s.Declare(figure.Goal(name, "ratio", 2, ">=", 1.5))
 				s.Leave(name, "needs-the-flag-long")
 			}
 		}
+		return nil
+	})
+}
+
+// compare begins a comparison, over galleries of these sizes.
+func compare(r *figure.Report, o Options) (s *comparison, sizes []int, err error) {
+	sizes = usualSizes()
+	switch {
+	case o.Rows < 0 || o.Rows > gallery.MaxRows || o.Rows > 0 && o.Rows < leastRows:
+		return nil, nil, fmt.Errorf("%w: --rows %d; %d to %d are possible", figure.ErrUsage, o.Rows, leastRows, gallery.MaxRows)
+	case o.Rows > 0:
+		sizes = []int{o.Rows}
 	}
-	if o.Only == "" {
-		if err := s.ready(ctx, sizes[len(sizes)-1]); err != nil {
-			return fmt.Errorf("a node's galleries: %w", err)
-		}
+	fmt.Fprintf(r.Out, "%s, %d cores; kernel %s.\n\n", machine.Processor(), runtime.NumCPU(), gallery.Kernels()[0])
+	return &comparison{Report: r, dir: filepath.Join(figure.BuildDir, "peers", "faces"), long: o.Long, quick: o.Quick}, sizes, nil
+}
+
+// beside the peers it measures; the figure busy says what else the machine did meanwhile.
+func (s *comparison) beside(ctx context.Context, busy string, measure func() error) error {
+	if err := s.findPeers(ctx); err != nil {
+		return err
+	}
+	s.Declare(figure.Goal(busy, "%", 1, "<=", 5))
+	others, err := machine.WatchOthers()
+	if err != nil {
+		return err
+	}
+	if err := measure(); err != nil {
+		return err
 	}
 	share, err := others()
 	if err != nil {
 		return err
 	}
-	r.Measure("gallery_others_busy", 100*share)
+	s.Measure(busy, 100*share)
 	if share > 0.05 {
-		fmt.Fprintf(r.Out, "Other programs used %.0f %% of the cores meanwhile: run it again when they are idle before you believe a time.\n\n", 100*share)
+		fmt.Fprintf(s.Out, "Other programs used %.0f %% of the cores meanwhile: run it again when they are idle before you believe a time.\n\n", 100*share)
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"runtime"
 	"time"
 
 	"gatehouse/appliance/access"
@@ -116,12 +115,10 @@ func Run(ctx context.Context, r *figure.Report, o Options) (err error) {
 	r.Measure("rotation_cpu", cpu*1000/float64(people))
 	r.Measure("rotation_written", each)
 	r.Measure("rotation_10m_disk_s", each*most/speed)
-	fmt.Fprintf(r.Out, `%s, %d cores. The keys of %d people were replaced in %.1f s, by a cluster of one; what
-10,000,000 take is calculated from that, and what the disk alone takes from its %.0f MB a second
-in one file. Other programs used %.0f%% of the cores meanwhile. No picture, result or template
-was touched.
-
-`, machine.Processor(), runtime.NumCPU(), people, took.Seconds(), speed/1e6, 100*share)
+	t := figure.Table{Title: "The keys of all people are replaced", Head: []string{"people", "s", "the disk, MB/s", "cores, by other programs"},
+		Note: "By a cluster of one; no picture, result or template is touched. What 10,000,000 take is calculated from that, and what the\ndisk alone takes from its speed in one file."}
+	t.Add(fmt.Sprint(people), fmt.Sprintf("%.1f", took.Seconds()), fmt.Sprintf("%.0f", speed/1e6), fmt.Sprintf("%.0f %%", 100*share))
+	r.Table(t)
 	return nil
 }
 

@@ -45,17 +45,8 @@ func (s *measurement) capacity(ctx context.Context) (err error) {
 }
 
 func (s *measurement) foretell(ctx context.Context, n *node.Node, dir string) (foretold capacity.Estimate, found loadtest.Result, err error) {
-	admin, err := client.New(client.Config{Server: n.Server, CA: n.CA, Key: n.Who.Admin})
+	monitor, tenant, err := loadProfiles(ctx, n, dir)
 	if err != nil {
-		return foretold, found, err
-	}
-	load := api.TenantTestLoad
-	made, err := admin.CreateTenant(ctx, "", api.TenantRequest{Organisation: "Load test", Name: "load test", Test: &load})
-	if err != nil {
-		return foretold, found, err
-	}
-	monitor, tenant := dir+".monitor.json", dir+".load.json"
-	if err := errors.Join(saveProfile(monitor, n, n.Who.Admin), saveProfile(tenant, n, *made.Key)); err != nil {
 		return foretold, found, err
 	}
 	fmt.Fprintln(s.Progress, "capacity, a light load")
@@ -84,6 +75,21 @@ func (s *measurement) ask(ctx context.Context, v any, args ...string) error {
 		return fmt.Errorf("gatehouse %s: %w: %s", args[0], err, out)
 	}
 	return nil
+}
+
+// loadProfiles makes a tenant for load tests, and saves its profile and one that reads metrics.
+func loadProfiles(ctx context.Context, n *node.Node, dir string) (monitor, tenant string, err error) {
+	admin, err := client.New(client.Config{Server: n.Server, CA: n.CA, Key: n.Who.Admin})
+	if err != nil {
+		return "", "", err
+	}
+	load := api.TenantTestLoad
+	made, err := admin.CreateTenant(ctx, "", api.TenantRequest{Organisation: "Load test", Name: "load test", Test: &load})
+	if err != nil {
+		return "", "", err
+	}
+	monitor, tenant = dir+".monitor.json", dir+".load.json"
+	return monitor, tenant, errors.Join(saveProfile(monitor, n, n.Who.Admin), saveProfile(tenant, n, *made.Key))
 }
 
 func saveProfile(path string, n *node.Node, key string) error {

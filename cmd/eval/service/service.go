@@ -38,7 +38,7 @@ type part struct {
 // Options of a run.
 type Options struct {
 	Program string // the built gatehouse
-	Only    string // api, writes, uploads, start, webhooks, capacity or neighbours; "": all
+	Only    string // api, writes, uploads, start, webhooks, capacity, saturation or neighbours; "": all
 	Quick   bool
 }
 
@@ -53,12 +53,13 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 		{"start", startFigures(), true, s.start},
 		{"webhooks", webhookFigures(), true, s.webhooks},
 		{"capacity", capacityFigures(), true, s.capacity},
+		{"saturation", saturationFigures(), true, s.saturation},
 		{"neighbours", neighbourFigures(), true, s.neighbours},
 	}
 	if o.Only != "" {
 		i := slices.IndexFunc(parts, func(p part) bool { return p.name == o.Only })
 		if i < 0 {
-			return fmt.Errorf("%w: --only %q; use api, writes, uploads, start, webhooks, capacity or neighbours", figure.ErrUsage, o.Only)
+			return fmt.Errorf("%w: --only %q; use api, writes, uploads, start, webhooks, capacity, saturation or neighbours", figure.ErrUsage, o.Only)
 		}
 		parts = parts[i : i+1]
 	}

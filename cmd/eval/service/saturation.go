@@ -1,0 +1,46 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"gatehouse/appliance/loadtest"
+	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/node"
+)
+
+func saturationFigures() []figure.Figure {
+	return []figure.Figure{figure.Goal("saturation_failed", "verifications", 0, "<=", 0), figure.Goal("saturation_not_kept", "promises", 0, "<=", 0)}
+}
+
+// saturation sends a node twice what it carries. What was not judged counts as not kept.
+func (s *measurement) saturation(ctx context.Context) error {
+	dir := filepath.Join(s.dir, "saturation")
+	n, err := node.Start(ctx, s.program, s.workers, dir, node.Credentials{})
+	if err != nil {
+		return err
+	}
+	var r loadtest.Result
+	monitor, tenant, err := loadProfiles(ctx, n, dir)
+	if err == nil {
+		err = s.ask(ctx, &r, "loadtest", "saturation", "--for", s.seconds(180, 300).String(), "--profile", tenant, "--monitor", monitor)
+	}
+	if err != nil {
+		return errors.Join(err, n.Kill())
+	}
+	t := figure.Table{Title: "Twice the load that a node carries", Head: []string{"promise", "verdict", "why"},
+		Note: fmt.Sprintf("By 'gatehouse loadtest saturation': %.0f s, up to %.0f verifications a minute.", r.Seconds, r.Rate)}
+	open := 0
+	for _, f := range r.Findings {
+		t.Add(f.What, string(f.Verdict), f.Why)
+		if f.Verdict != loadtest.Kept {
+			open++
+		}
+	}
+	s.Table(t)
+	s.Measure("saturation_failed", float64(r.Failed))
+	s.Measure("saturation_not_kept", float64(open))
+	return n.Stop()
+}
