@@ -43,7 +43,7 @@ const (
 	// is what a restore replays.
 	stateEvery = 6 * time.Hour
 	// lateAfter the newest entries have waited so long the backup is late: the loss that is
-	// promised (requirement 12).
+	// promised.
 	lateAfter = time.Minute
 	// PicturesLate: they follow the log, and each node waits a minute for the ones before it,
 	// so that of seven the last one has them in the archive by then (ours).

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// drillEvery so often the backup is restored to see that it works (requirement 12), and
+	// drillEvery so often the backup is restored to see that it works, and
 	// drillAgain after one that failed.
 	drillEvery = 7 * 24 * time.Hour
 	drillAgain = 24 * time.Hour

@@ -31,8 +31,8 @@ import (
 	"gatehouse/store/state"
 )
 
-// edges of the histograms, in seconds: those of the budgets (requirement
-// 13.2: 0.1, 0.2, 0.5, 1, 3) with some between and around.
+// edges of the histograms, in seconds: those of the stages' budgets
+// (0.1, 0.2, 0.5, 1, 3) with some between and around.
 func edges() []float64 {
 	return []float64{.005, .01, .025, .05, .1, .2, .35, .5, .75, 1, 2, 3, 5, 10, 30}
 }
@@ -288,6 +288,15 @@ func (m *Metrics) forwarding(f *forward.Forwarder) {
 // webhooks of all tenants, as the state has them: the same on every node. Only who leads
 // sends.
 func (m *Metrics) webhooks(n *notify.Notifier) {
+	read := func(value func(notify.Status) float64) func() float64 {
+		return func() float64 {
+			s, err := n.Status("")
+			if err != nil {
+				return math.NaN()
+			}
+			return value(s)
+		}
+	}
 	for _, g := range []struct {
 		name, help string
 		value      func(notify.Status) float64
@@ -296,16 +305,10 @@ func (m *Metrics) webhooks(n *notify.Notifier) {
 		{"gatehouse_webhooks_waiting_seconds", "Age of the oldest of them.", func(s notify.Status) float64 { return s.Oldest.Seconds() }},
 		{"gatehouse_webhooks_alarm", "Whether a notification has been waiting for too long.", func(s notify.Status) float64 { return truth(s.Alarm) }},
 		{"gatehouse_webhooks_undelivered", "Notifications that were abandoned and can be sent again.", func(s notify.Status) float64 { return float64(s.GivenUp) }},
-		{"gatehouse_webhooks_dropped", "Notifications that were deleted because a webhook had too many.", func(s notify.Status) float64 { return float64(s.Dropped) }},
 	} {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help}, func() float64 {
-			s, err := n.Status("")
-			if err != nil {
-				return math.NaN()
-			}
-			return g.value(s)
-		}))
+		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help}, read(g.value)))
 	}
+	m.total("gatehouse_webhooks_dropped", "Notifications that were deleted because a webhook had too many.", nil, read(func(s notify.Status) float64 { return float64(s.Dropped) }))
 	m.total("gatehouse_webhooks_sent", "Notifications received by webhooks since the start.", nil, func() float64 { n, _ := n.Sent(); return float64(n) })
 	m.total("gatehouse_webhooks_failed", "Failed attempts to send notifications since the start.", nil, func() float64 { _, n := n.Sent(); return float64(n) })
 }

@@ -51,7 +51,7 @@ func (c *call) eachSeal(ctx context.Context, servers []server, do sealCall) erro
 	if len(servers) == 1 {
 		s, err := do(ctx, servers[0].Client)
 		if err == nil {
-			show(c, s, describeSeal)
+			show(c, s, func(s *api.Seal) string { return describeSeal(s) + c.node.others(servers[0]) })
 		}
 		return err
 	}
@@ -116,4 +116,20 @@ func holder(ctx context.Context, servers []server, slot string) ([]server, error
 	}
 	return nil, &client.Problem{Status: http.StatusNotFound, Title: "Not found",
 		Detail: fmt.Sprintf("none of %s has the slot %s", strings.Join(names, ", "), slot), Next: "'gatehouse seal status' lists the slots"}
+}
+
+// others says that a seal is that of one node, where the profile has learnt of more.
+func (n *nodeFlags) others(asked server) string {
+	if n.keyFile == "-" { // it can be read once
+		return ""
+	}
+	p, err := n.settle()
+	if err != nil || len(p.Nodes) < 2 {
+		return ""
+	}
+	var all []string
+	for _, one := range p.Nodes {
+		all = append(all, one.Server)
+	}
+	return fmt.Sprintf("That is %s alone. For all nodes, add --server %s\n", asked.address, strings.Join(all, ","))
 }

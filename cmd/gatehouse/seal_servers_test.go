@@ -104,3 +104,18 @@ func TestRemoveASlotOfOneServer(t *testing.T) {
 	}
 	gatehouse(t, "seal", "remove", "slt_x", "--profile", profile, "--json").fails(t, 3, "", "slt_x", first.URL, second.URL, "seal status")
 }
+
+// Who seals one node of several is told that the others are open.
+func TestSealOneOfSeveral(t *testing.T) {
+	n := sealStandIn(t, false, "slt_a", reply{200, sealOf(true, "slt_a")})
+	other := sealStandIn(t, false, "slt_b", reply{})
+	b, err := json.Marshal(map[string]any{"server": n.URL, "ca": n.ca(), "key": apiKey,
+		"nodes": []map[string]string{{"server": n.URL, "certificate": n.ca()}, {"server": other.URL, "certificate": other.ca()}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.save(t, "profile.json", string(b))
+	if o := n.do(t, "seal"); o.code != 0 || !strings.Contains(o.stdout, n.URL+" alone") || !strings.Contains(o.stdout, "--server "+n.URL+","+other.URL) {
+		t.Errorf("%+v", o)
+	}
+}

@@ -71,7 +71,10 @@ func (b *bundling) run(ctx context.Context, c *call, args []string) error {
 	}
 	var file *privateFile
 	if !b.list {
-		var err error
+		err := absent(b.out)
+		if err != nil {
+			return err
+		}
 		if file, err = newPrivateFile(b.out, false); err != nil {
 			return err
 		}

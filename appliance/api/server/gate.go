@@ -137,7 +137,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.fail(out, r, c, err)
 	}
 	if out.code >= http.StatusBadRequest {
-		rest(control, r, c.Client != "")
+		Rest(control, r, c.Client != "")
 	}
 }
 
@@ -146,11 +146,11 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // and as much again.
 const strangerRest = 16 << 20
 
-// rest takes in what a client still sends after a refusal. With HTTP/2 the stream
+// Rest takes in what a client still sends after a refusal. With HTTP/2 the stream
 // would be reset under it, and curl before 8, httpx and Java's client then lose the
 // answer. It leaves when this returns: Go's client stops sending once it has one, and
 // waits for the end of the stream. Who waits for a word to go on sends nothing.
-func rest(control *http.ResponseController, r *http.Request, known bool) {
+func Rest(control *http.ResponseController, r *http.Request, known bool) {
 	if r.ProtoMajor < 2 || r.Header.Get("Expect") != "" || control.SetReadDeadline(time.Now().Add(bodyTime)) != nil {
 		return
 	}
