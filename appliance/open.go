@@ -259,7 +259,7 @@ func (n *Node) openServices() error {
 	n.faces = identify.New(identify.Config{State: n.state, Keys: n.seal, Dir: folder, Room: n.room,
 		Calibration: &models.Match, FPIR: n.policies.FPIR, Dimension: n.engine.Faces.Dimension(), Log: n.Log, Rand: n.Rand, Fatal: n.stop, Loaded: n.jobs.Resume})
 	n.screening = screen.New(screen.Config{Proposer: n.acts, Cluster: n.raft, State: n.state, Keys: n.seal, Blobs: n.blobs, Copies: n.replica, Log: n.Log,
-		Settings: n.policies.Screening, Leading: n.raft.Leading, Triage: session.Triage(rules.Triage(decide.Reason{Code: screen.HitReason, Escalate: true})),
+		Settings: n.policies.Screening, Leading: n.raft.Leading, Triage: func(tenant string) (*command.Triage, error) { return n.sessions.HitTriage(tenant) },
 		Earlier: func(tenant, id string) (match.Query, error) { return n.sessions.Holder(tenant, id) }})
 	n.sessions = session.New(session.Config{Proposer: n.acts, Cluster: n.raft, State: n.state, Keys: n.seal, Blobs: n.blobs, Copies: n.replica, Engine: n.engine, Assign: n.assign, Elsewhere: n.elsewhere, Pictures: n.pictures, PassTime: n.settle,
 		Verify: verify.New(n.engine, rules, n.Now), Policies: n.policies, Faces: n.faces, Screening: n.screening, Jobs: n.jobs, Attempts: n.Attempts, Log: n.Log, Observe: n.metrics.Stage, Weigh: n.metrics.Weigh, Finished: n.metrics.Verified})

@@ -56,6 +56,7 @@ type OneList struct {
 type Forecast struct {
 	Alerts, Compared int
 	Invented         bool // the people
+	Complete         bool // all customers
 }
 
 // Repeat is how far the customers were compared with what was new.

@@ -237,7 +237,7 @@ func Refusal(r state.Refusal) error {
 	case state.ListInForce:
 		return problem.New(problem.Busy, "a version of the list is in force").To("undo its activation first")
 	case state.SecondPerson:
-		return problem.New(problem.SecondPerson, "the list would lose more than a tenth of its entries, or go back to an earlier day").To("have another person do it")
+		return problem.New(problem.SecondPerson, "the list would lose more than a tenth of its entries or names, or go back to an earlier day").To("have another person do it")
 	case state.TooManyLists:
 		return problem.New(problem.Exists, "a tenant can have at most %d screening lists: remove one first", state.MaxLists)
 	case state.TooManyMembers:

@@ -1817,6 +1817,9 @@ type ListForecast struct {
 	Alerts   int `json:"alerts"`
 	Compared int `json:"compared"`
 
+	// Complete All customers were compared. That begins once the version has waited for 10 to 20 minutes
+	Complete bool `json:"complete"`
+
 	// Invented There are too few customers to tell by, so invented people were compared
 	Invented bool `json:"invented"`
 }

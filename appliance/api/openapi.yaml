@@ -3784,11 +3784,12 @@ components:
     ListForecast:
       type: object
       description: "Whom the waiting version would name that the one in force does not, among some customers; only for one list"
-      required: [compared, alerts, invented]
+      required: [compared, alerts, invented, complete]
       properties:
         compared: {type: integer}
         alerts: {type: integer}
         invented: {type: boolean, description: "There are too few customers to tell by, so invented people were compared"}
+        complete: {type: boolean, description: "All customers were compared. That begins once the version has waited for 10 to 20 minutes"}
     ScreeningRepeat:
       type: object
       description: Comparison of all customers with what was new when a version came into force

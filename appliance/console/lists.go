@@ -97,7 +97,7 @@ func (v *visit) oneList() error {
 		if err != nil {
 			return err
 		}
-		p.Forecast = &ui.Forecast{Alerts: f.Alerts, Compared: f.Compared, Invented: f.Invented}
+		p.Forecast = &ui.Forecast{Alerts: f.Alerts, Compared: f.Compared, Invented: f.Invented, Complete: f.Complete}
 		w.Seen = time.Time{} // what waits has not been compared with anything later
 		p.More = w.Added + w.Changed + w.Removed - len(changes)
 	}

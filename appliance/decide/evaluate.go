@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/google/cel-go/common/types"
 	"github.com/google/cel-go/interpreter"
@@ -15,7 +16,8 @@ import (
 const otherwise = "otherwise"
 
 // Decide gives the worst outcome of all rules that hold, with their reasons;
-// where none holds, the score's band decides. A rule that cannot be judged,
+// where none holds, the score's band decides. A hit on a screening list is always
+// for review. A rule that cannot be judged,
 // because it looks at a value that was not measured, is a reason for review.
 // Errors: ErrCost and ctx's; there is no decision then.
 func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, error) {
@@ -43,8 +45,16 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if len(d.Reasons) > 0 {
 		d.Outcome = d.Reasons[0].Outcome
 	}
+	// These two count whatever a tenant's rules call them.
+	why := slices.Clone(d.Reasons)
+	if f[NotListed].Status == engine.Failed {
+		why = append(why, Reason{Code: "blocklist.face", Escalate: true})
+	}
+	if f[NoHit].Status == engine.Failed { // a rejection opens no case, and compliance would never know
+		d.Outcome, why = Review, append(why, Reason{Code: "screening.hit", Escalate: true})
+	}
 	if d.Outcome == Review {
-		d.Triage = r.triage.of(d.Reasons)
+		d.Triage = r.triage.of(why)
 	}
 	return d, nil
 }

@@ -90,13 +90,20 @@ func TestDuties(t *testing.T) {
 	nothing := compiled(t, bands)
 	for _, signal := range []string{decide.Zone, decide.Unexpired, decide.Liveness, decide.NoAttack, decide.PossibleFace, decide.NotListed} {
 		d := decided(t, nothing, signals(map[string]engine.Status{signal: engine.Failed}))
-		if d.Outcome == decide.Accepted || signal == decide.NotListed && !d.Triage.Escalate {
+		if d.Outcome == decide.Accepted || signal == decide.NotListed && !(d.Triage.Escalate && d.Triage.Second) {
 			t.Errorf("%s: %+v", signal, d)
 		}
 	}
 	hit := append(signals(nil), engine.Signal{Name: decide.NoHit, Status: engine.Failed})
 	if d := decided(t, nothing, hit); d.Outcome == decide.Accepted || !d.Triage.Escalate {
 		t.Errorf("a hit: %+v", d)
+	}
+	builtIn, expired := compiled(t, string(decide.Source())), signals(map[string]engine.Status{decide.Unexpired: engine.Failed})
+	if d := decided(t, builtIn, expired); d.Outcome != decide.Rejected {
+		t.Errorf("expired: %+v", d)
+	}
+	if d := decided(t, builtIn, append(expired, hit[len(hit)-1])); d.Outcome != decide.Review || !d.Triage.Escalate {
+		t.Errorf("a hit of somebody who would be rejected: %+v", d)
 	}
 }
 

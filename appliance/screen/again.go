@@ -309,8 +309,12 @@ type repetition struct {
 
 // tell the state how far it is, and what was found.
 func (r *repetition) tell(ctx context.Context) error {
+	triage, err := r.s.Triage(r.caller.Tenant)
+	if err != nil {
+		return err
+	}
 	n := r.note
-	n.List, n.Version, n.Reason, n.Triage = r.list.Name, r.list.Repeat.Version, HitReason, r.s.Triage
+	n.List, n.Version, n.Reason, n.Triage = r.list.Name, r.list.Repeat.Version, HitReason, triage
 	if _, err := r.s.Propose(ctx, r.caller, command.Type_REPEAT_SCREENING, n, nil, r.events...); err != nil {
 		return err
 	}

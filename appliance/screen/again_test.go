@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"gatehouse/appliance/screen"
 	"gatehouse/appliance/screen/crowd"
@@ -112,6 +113,11 @@ func TestForecast(t *testing.T) {
 	f, err := w.lists.Forecast(t.Context(), officer(bank, "a"), l.Name)
 	if err != nil || !f.Invented || f.Compared != 5000 || f.Alerts < 1 || f.Alerts > 5 {
 		t.Errorf("%+v, %v", f, err)
+	}
+	w.now = w.now.Add(time.Hour)
+	must(t, w.lists.Count(t.Context()))
+	if f, err = w.lists.Forecast(t.Context(), officer(bank, "a"), l.Name); err != nil || *f != (screen.Forecast{Complete: true, Compared: 1, Alerts: 1}) {
+		t.Errorf("later: %+v, %v", f, err)
 	}
 	if r := w.search(w.lists, bank, "", anna()); r != nil {
 		t.Errorf("it is in force: %+v", r)

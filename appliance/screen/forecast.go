@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/screen/match"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -21,6 +22,7 @@ import (
 type Forecast struct {
 	Compared int  // customers, or invented people
 	Invented bool // there are too few customers to tell by
+	Complete bool // all customers were compared
 	Alerts   int  // for whom the entries that are new would raise one
 }
 
@@ -33,11 +35,39 @@ const (
 	sampledPages = 20
 )
 
-// forecast that was made last, and of what: a page that is loaded again does not wait again.
-type forecast struct {
+// forecasts by tenant and list: a page that is loaded again does not wait again.
+type forecasts struct {
 	mu  sync.Mutex
-	of  string
-	was *Forecast
+	all map[[2]string]forecast
+}
+
+// forecast with what it is of: versions and settings.
+type forecast struct {
+	of string
+	*Forecast
+}
+
+func premise(l *command.List, s *Settings) string {
+	return fmt.Sprint(l.Active.GetId(), l.Waiting.GetId(), *s)
+}
+
+// get gives nil where there is none of the list as it is.
+func (f *forecasts) get(l *command.List, s *Settings) *Forecast {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if was := f.all[[2]string{l.Tenant, l.Name}]; was.of == premise(l, s) {
+		return was.Forecast
+	}
+	return nil
+}
+
+func (f *forecasts) put(l *command.List, s *Settings, is *Forecast) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.all == nil {
+		f.all = map[[2]string]forecast{}
+	}
+	f.all[[2]string{l.Tenant, l.Name}] = forecast{premise(l, s), is}
 }
 
 // Forecast how many alerts the version that waits would raise among those on file. No name is
@@ -50,30 +80,30 @@ func (s *Service) Forecast(ctx context.Context, c access.Caller, name string) (*
 	if l.Waiting == nil {
 		return nil, act.Refusal(state.ListChanged)
 	}
-	s.last.mu.Lock()
-	defer s.last.mu.Unlock()
 	settings, err := s.settings(c.Tenant)
 	if err != nil {
 		return nil, err
 	}
-	of := fmt.Sprint(l.Active.GetId(), l.Waiting.Id, settings)
-	if s.last.of != of {
-		f, err := s.foretell(ctx, c, l, &settings)
-		if err != nil {
-			return nil, err
-		}
-		s.last.of, s.last.was = of, f
+	s.sampling.Lock()
+	defer s.sampling.Unlock()
+	if f := s.forecasts.get(l, &settings); f != nil {
+		return f, nil
 	}
-	return s.last.was, nil
+	f, err := s.foretell(ctx, l, &settings)
+	if err == nil {
+		s.forecasts.put(l, &settings, f)
+	}
+	return f, err
 }
 
-func (s *Service) foretell(ctx context.Context, c access.Caller, l *command.List, settings *Settings) (*Forecast, error) {
-	w, lists, err := s.preview(ctx, c.Tenant, l)
+// counter adds people to a forecast; nil where nothing is new in the version that waits.
+func (s *Service) counter(ctx context.Context, l *command.List, settings *Settings, f *Forecast) (func(match.Query) error, error) {
+	w, lists, err := s.preview(ctx, l.Tenant, l)
 	if err != nil || w == nil {
-		return &Forecast{}, err
+		return nil, err
 	}
-	f, bar := &Forecast{}, settings.bar(crowdsOf(lists))
-	raises := func(q match.Query) error {
+	bar := settings.bar(crowdsOf(lists))
+	return func(q match.Query) error {
 		q.Least = bar.least()
 		hits, err := w.Search(ctx, q)
 		f.Compared++
@@ -81,8 +111,16 @@ func (s *Service) foretell(ctx context.Context, c access.Caller, l *command.List
 			f.Alerts++
 		}
 		return err
+	}, nil
+}
+
+func (s *Service) foretell(ctx context.Context, l *command.List, settings *Settings) (*Forecast, error) {
+	f := &Forecast{}
+	raises, err := s.counter(ctx, l, settings, f)
+	if raises == nil {
+		return f, err
 	}
-	if err := s.sample(ctx, c.Tenant, raises); err != nil || f.Compared >= fewCustomers {
+	if err := s.sample(ctx, l.Tenant, raises); err != nil || f.Compared >= fewCustomers {
 		return f, err
 	}
 	people, err := crowd.New(1)
@@ -160,19 +198,29 @@ func (s *Service) sample(ctx context.Context, tenant string, do func(match.Query
 		if page, err = s.onFile(tenant, max(last, id.First(id.Session, first.Add(n*step)))); err != nil {
 			return err
 		}
-		for i := range page {
-			f := &page[i]
-			last = f.session
-			if f.subject == nil || len(f.sealed) == 0 {
-				continue
-			}
-			q, err := s.recall(t, tenant, f)
-			if err == nil && len(q.Names) > 0 {
-				err = do(q)
-			}
-			if err != nil {
-				return err
-			}
+		if len(page) == 0 {
+			break
+		}
+		last = page[len(page)-1].session
+		if err := s.eachName(t, tenant, page, do); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// eachName of those on a page who have one.
+func (s *Service) eachName(t *keys.Tenant, tenant string, page []filed, do func(match.Query) error) error {
+	for i := range page {
+		if page[i].subject == nil {
+			continue
+		}
+		q, err := s.recall(t, tenant, &page[i])
+		if err == nil && len(q.Names) > 0 {
+			err = do(q)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

@@ -19,6 +19,7 @@ const lookEvery = time.Minute
 func (s *Service) Run(ctx context.Context) {
 	var again sync.WaitGroup
 	again.Go(func() { s.repeat(ctx) })
+	again.Go(func() { s.complete(ctx) })
 	defer again.Wait()
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()

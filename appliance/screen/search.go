@@ -28,6 +28,9 @@ type Result struct {
 	Missing string `json:"missing,omitempty"`
 }
 
+// Unloaded is what is Missing where the trouble is this node's.
+const Unloaded = "the lists could not be loaded"
+
 // Source is a list that was asked.
 type Source struct {
 	List      string    `json:"list"`
@@ -141,7 +144,7 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 		if ctx.Err() != nil || errors.Is(err, ErrLoading) || errors.Is(err, keys.ErrSealed) {
 			return nil, err
 		}
-		r.Missing = "the lists could not be loaded"
+		r.Missing = Unloaded
 		return r, nil
 	}
 	bar := settings.bar(shelf.crowds)

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"sync"
 	"time"
 
 	"gatehouse/appliance/access"
@@ -47,7 +48,7 @@ type Config struct {
 	// Leading says whether this node compares the customers with new lists for its cluster.
 	Leading func() bool
 	// Triage of the cases that come of it.
-	Triage *command.Triage
+	Triage func(tenant string) (*command.Triage, error)
 	// Earlier finds a customer by a result that an earlier release has kept.
 	Earlier func(tenant, session string) (match.Query, error)
 }
@@ -56,7 +57,9 @@ type Config struct {
 type Service struct {
 	Config
 	library *library
-	last    forecast
+
+	forecasts forecasts
+	sampling  sync.Mutex // one at a time: it makes another index
 }
 
 // New makes the service. Run loads the lists.

@@ -117,7 +117,10 @@ func founded(t testing.TB) *world {
 func (w *world) service() *screen.Service {
 	copies := replica.New(replica.Config{Blobs: w.blobs, Peers: w, Log: slog.New(slog.DiscardHandler), Named: func(context.Context, func(string) error) error { return nil }})
 	return screen.New(screen.Config{Proposer: w.proposer(), Cluster: w, State: w.state, Keys: w.keys, Blobs: w.blobs, Copies: copies, Log: slog.New(slog.DiscardHandler),
-		Settings: func(string) (screen.Settings, error) { return w.settings, nil }, Leading: func() bool { return true }, Triage: &command.Triage{Priority: 1, Desk: state.DeskCompliance},
+		Settings: func(string) (screen.Settings, error) { return w.settings, nil }, Leading: func() bool { return true },
+		Triage: func(string) (*command.Triage, error) {
+			return &command.Triage{Priority: 1, Desk: state.DeskCompliance}, nil
+		},
 		Earlier: func(string, string) (match.Query, error) { return anna(), nil }})
 }
 

@@ -32,10 +32,11 @@ func (s *Service) conclude(ctx context.Context, c access.Caller, row *command.Se
 }
 
 // retakes says which pictures are needed anew, and why, by slot. There are none where a
-// rejection follows anyway, or where nothing but a person can help: the tries are used up.
+// rejection follows anyway, where compliance must see these pictures, or where nothing but a
+// person can help: the tries are used up.
 func retakes(row *command.Session, r *verify.Result) map[string]string {
 	again := map[string]string{}
-	if !row.Retakes || r.Decision == decide.Rejected {
+	if !row.Retakes || r.Decision == decide.Rejected || r.Triage.Escalate {
 		return again
 	}
 	for _, reason := range r.Reasons {

@@ -1,10 +1,12 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 
+	"gatehouse/appliance/decide"
 	"gatehouse/appliance/screen"
 	"gatehouse/appliance/screen/match"
 	"gatehouse/appliance/verify"
@@ -68,10 +70,20 @@ func (s *Service) hits(ctx context.Context, row *command.Session, u *keys.Subjec
 			return nil, err
 		}
 		if now != nil {
-			all = all.With(now.Hits...)
+			all = cmp.Or(all, &screen.Result{Names: now.Names, Lists: now.Lists}).With(now.Hits...)
+			all.Missing = now.Missing
 		}
 	}
 	return all, s.Screening.Judged(row.Tenant, row.Subject, all)
+}
+
+// HitTriage says how a tenant wants hits on its lists decided.
+func (s *Service) HitTriage(tenant string) (*command.Triage, error) {
+	p, err := s.Policies.Of(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return Triage(p.Rules.Triage(decide.Reason{Code: screen.HitReason, Escalate: true})), nil
 }
 
 // Holder of a decided session's document, by whom screening lists are searched.

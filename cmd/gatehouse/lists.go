@@ -123,7 +123,7 @@ Example:
 Puts the version into force that waits. Name the version that you have seen, as 'lists
 import' printed it, if others import lists, too.
 
-If the list would lose more than a tenth of its entries, or go back to an earlier day,
+If the list would lose more than a tenth of its entries or names, or go back to an earlier day,
 another person than its importer must activate it.
 
 Example:
@@ -261,8 +261,10 @@ func describeList(l *api.ScreeningList) string {
 			line(&w, "not read", plural(n, "date")+" of birth")
 		}
 		if f := l.Forecast; f != nil {
-			whom := "customers"
-			if f.Invented {
+			whom := "customers in a sample"
+			if f.Complete {
+				whom = "customers"
+			} else if f.Invented {
 				whom = "invented people, as there are few customers"
 			}
 			line(&w, "would name", fmt.Sprintf("%d of %d %s", f.Alerts, f.Compared, whom))

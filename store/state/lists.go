@@ -71,7 +71,7 @@ func (a *apply) importList(p *command.ImportList) error {
 		a.answer.Id = in.Id
 		return a.saveList(l)
 	}
-	v.Second = loses(l.Active, v) || l.Active != nil && v.PublishedNs > 0 && v.PublishedNs < l.Active.PublishedNs
+	v.Second = loses(l.Active, v) || l.Active != nil && (v.Removed*10 > l.Active.Entries || v.PublishedNs > 0 && v.PublishedNs < l.Active.PublishedNs)
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v
 	for _, f := range v.Files {
@@ -104,10 +104,11 @@ func (a *apply) listFor(name string) (*command.List, error) {
 	return &command.List{Tenant: a.Tenant, Name: name, Without: slices.Contains(p.GetWithout(), name)}, err
 }
 
-// loses says whether more than a tenth of the entries would be in force no more: then two
-// people must want it. A download that was cut off looks so, and who hides somebody.
+// loses says whether more than a tenth of the entries or names would be in force no more, or a
+// published list become the bank's own: then two people must want it. A download that was cut off
+// looks so, and who hides somebody.
 func loses(in, next *command.ListVersion) bool {
-	return in != nil && next.GetEntries()*10 < in.Entries*9
+	return in != nil && (next.GetEntries()*10 < in.Entries*9 || next.Names*10 < in.Names*9 || ownList(next) && !ownList(in))
 }
 
 // list of the command's tenant.

@@ -92,6 +92,23 @@ func TestShrunkenListNeedsTwo(t *testing.T) {
 	w.sound()
 }
 
+// As many entries as before can still be another list.
+func TestHollowListNeedsTwo(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.ok(w.imported("un", "lst_1", "", 100, "a"))
+	w.ok(w.activated("un", "lst_1"))
+	for id, change := range map[string]func(*command.ListVersion){
+		"lst_no_aliases": func(v *command.ListVersion) { v.Names = v.Entries },
+		"lst_others":     func(v *command.ListVersion) { v.Added, v.Removed = 11, 11 },
+		"lst_own":        func(v *command.ListVersion) { v.Format = "own" },
+	} {
+		p := w.importOf("un", id, "lst_1", 100, id)
+		change(p.Version)
+		w.ok(w.command(command.Type_IMPORT_LIST, "ten_a", p))
+		w.refusedWith(w.activated("un", id), state.SecondPerson)
+	}
+}
+
 func TestRemoveList(t *testing.T) {
 	w := foundedAt(t, 4)
 	remove := func() *command.Command {

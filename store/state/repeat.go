@@ -142,6 +142,7 @@ func (a *apply) remark(s *command.Session, p *command.RepeatScreening) error {
 	if !slices.Contains(c.Reasons, p.Reason) {
 		c.Reasons = append(c.Reasons, p.Reason)
 	}
+	c.Triage.Second = c.Triage.Second || p.Triage.GetSecond()
 	if p.Triage.GetDesk() == DeskCompliance && c.Desk != DeskCompliance {
 		if c.State == CaseOpen {
 			if err := a.toCompliance(c); err != nil {

@@ -94,7 +94,7 @@ func (s *server) GetList(w http.ResponseWriter, r *http.Request, name string) {
 		if err != nil {
 			return err
 		}
-		out.Forecast = &api.ListForecast{Compared: f.Compared, Alerts: f.Alerts, Invented: f.Invented}
+		out.Forecast = &api.ListForecast{Compared: f.Compared, Alerts: f.Alerts, Invented: f.Invented, Complete: f.Complete}
 		return show(w, http.StatusOK, out)
 	})
 }

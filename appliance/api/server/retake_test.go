@@ -286,3 +286,17 @@ func TestUnknownVersion(t *testing.T) {
 		}
 	}
 }
+
+// A bad picture does not let somebody walk away whom compliance must hear of.
+func TestNoRetakeBeforeCompliance(t *testing.T) {
+	home, op := operator(t)
+	p := appliancetest.Evidence(t)
+	home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "reason", Bytes: []byte("tried stolen cards")},
+		appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Selfie})).Want(t, 201)
+	id := op.Create(t)
+	op.Put(t, id, "document_front", unfocused(t, p.Document)).Want(t, 200)
+	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	if s := takenOf(t, op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)); s.State != "review" {
+		t.Errorf("%+v", s)
+	}
+}

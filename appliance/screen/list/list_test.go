@@ -173,6 +173,7 @@ func TestRefused(t *testing.T) {
 		{"a field less in between", []list.File{replace("own.csv", "p-1,person", "p-1")}, list.ErrFormat, "own.csv, line 2: it has 10 fields, and not 11"},
 		{"another kind of date", []list.File{replace("own.csv", "1974-08-12", "12.08.1974")}, list.ErrFormat, "own.csv, line 2"},
 		{"another country", []list.File{replace("own.csv", "PA;IR", "Atlantis")}, list.ErrFormat, "Atlantis"},
+		{"a stray quote", []list.File{text("own.csv", []byte("id,type,name\n1,person,\"Annie\" Lindt\n2,person,Anna Eriksson\n"))}, list.ErrFormat, "own.csv, line 2"},
 		{"an id twice", []list.File{replace("own.csv", "p-2", "p-1")}, list.ErrFormat, "own.csv, line 3"},
 		{"half of XML", []list.File{cut("un.xml", .5)}, list.ErrCutOff, "un.xml, line "},
 		{"half of a quoted field", []list.File{cut("sdn.csv", .99)}, list.ErrCutOff, "sdn.csv, line 5"},

@@ -25,7 +25,7 @@ func ownHeader(names []string) bool {
 
 // readOwn is strict, as who wrote the file can mend it.
 func readOwn(ctx context.Context, g *gathering, f *found) error {
-	g.list.Format = Own
+	g.list.Format, f.layout.strict = Own, true
 	return eachRow(ctx, f, func(t *table) error {
 		for _, name := range t.header[:t.width] {
 			if !slices.Contains(ownColumns(), name) {

@@ -30,6 +30,8 @@ type layout struct {
 	comma rune
 	skip  int // rows above the header, or above the first row
 	width int // where there is no header
+	// strict about quotes: else one that is left open takes in the rows after it.
+	strict bool
 }
 
 // open reads the header, and says which of the needed columns are missing.
@@ -44,6 +46,7 @@ func (l *layout) open(ctx context.Context, f File, needed ...string) (*table, er
 			return nil, errors.Join(t.at(err), s.Close())
 		}
 	}
+	t.csv.LazyQuotes = !l.strict
 	if l.width == 0 {
 		if err := t.readHeader(needed); err != nil {
 			return nil, errors.Join(t.at(err), s.Close())
@@ -102,7 +105,7 @@ func (t *table) read() ([]string, error) {
 	}
 	var malformed *csv.ParseError
 	if errors.As(err, &malformed) {
-		t.line, err = malformed.Line, wrong("%v", malformed.Err)
+		t.line, err = malformed.StartLine, wrong("%v: put quotes around the field, and double those inside", malformed.Err)
 	}
 	return row, err
 }
