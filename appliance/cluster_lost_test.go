@@ -168,6 +168,7 @@ func (c *trio) burnt(t *testing.T) {
 	}
 	n.Change(func(c *appliance.Config) { c.Data, c.SealFile = data, data+".seal" })
 	c.Again(t, n)
+	defer c.Stop(t, n) // before its directory is removed
 	n.Serving(t)
 	if s := n.Standing(t); len(s.Members) != 1 || !s.Quorum {
 		t.Errorf("the cluster after the restore: %+v", s)

@@ -427,13 +427,12 @@ func TestReserved(t *testing.T) {
 	}
 	b.Resume()
 	running := map[string]int{}
-	for range 4 {
+	for range 5 { // with the one of who has none yet: they report in any order
 		running[b.next(t).Tenant]++
 	}
 	if running["own"] != 3 {
 		t.Errorf("3 of 4 are reserved: %v", running)
 	}
-	b.next(t) // of the one that has none yet
 	for range 12 {
 		b.answer <- nil
 	}

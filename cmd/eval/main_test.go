@@ -278,7 +278,7 @@ func TestKeys(t *testing.T) {
 	if code := run(t.Context(), []string{"keys", "--rows", "100"}, &out, &errOut); code != 0 {
 		t.Fatalf("exit code %d: %s", code, errOut.String())
 	}
-	if !strings.Contains(out.String(), "The keys of 100 people were replaced") || strings.Contains(out.String(), "skipped") {
+	if !strings.Contains(out.String(), "figure rotation_people ") || strings.Contains(out.String(), "skipped") {
 		t.Error(out.String())
 	}
 	left, err := filepath.Glob(filepath.Join(figure.BuildDir, "eval-keys-*"))

@@ -314,6 +314,12 @@ func TestTwoNodes(t *testing.T) {
 	if m := s.member(t, "server-2"); m.Role != "joining" {
 		t.Errorf("two nodes vote: %+v", m)
 	}
+	// It answers the first node before it serves.
+	for end := time.Now().Add(5 * time.Minute); time.Now().Before(end); {
+		if gatehouse(t, "status", "--profile", s.profile("admin"), "--server", n.Address, "--ca", n.CA).code != 5 {
+			break
+		}
+	}
 	s.learns(t, n.Address)
 	// What one was told the other knows.
 	s.enrol(t, "branch", "operator")
