@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// harden keeps what is in memory out of dumps (store design, Keys): no core
+// harden keeps what is in memory out of dumps: no core
 // file, and no other process of the same user may look in (prctl(2),
 // PR_SET_DUMPABLE; it also makes /proc/PID the superuser's).
 func harden() error {

@@ -30,7 +30,7 @@ import (
 
 const (
 	// Heartbeat 500 ms and election 750 ms: a failed election costs another
-	// round, so the two are near each other (measured, design of the cluster). How
+	// round, so the two are near each other (measured). How
 	// they are used: campaign.
 	heartbeat = 500 * time.Millisecond
 	election  = 750 * time.Millisecond

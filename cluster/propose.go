@@ -20,7 +20,7 @@ import (
 
 const (
 	// patience for a node that leads, which nothing has entered the log of
-	// meanwhile: the promise of the design is that the service answers again
+	// meanwhile: the promise is that the service answers again
 	// within it.
 	patience = 5 * time.Second
 	// answerTimes patience bounds a forwarded command: it may wait once to be taken,

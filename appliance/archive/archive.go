@@ -37,9 +37,9 @@ import (
 )
 
 const (
-	// pieceEvery so often the log's new entries are written (design: Backup).
+	// pieceEvery so often the log's new entries are written: a restore may lose a minute.
 	pieceEvery = 10 * time.Second
-	// stateEvery so often a copy of the state is made (design: Backup): the log behind it
+	// stateEvery so often a copy of the state is made (ours): the log behind it
 	// is what a restore replays.
 	stateEvery = 6 * time.Hour
 	// lateAfter the newest entries have waited so long the backup is late: the loss that is

@@ -38,7 +38,7 @@ const (
 	changeTime = time.Minute
 	// laterTime after the first of the others has a change nobody waits for the rest,
 	// who ask for it when it is in force: with the agreement it is within the five
-	// seconds in which an answer is promised (design of the cluster).
+	// seconds in which an answer is promised.
 	laterTime = 2 * time.Second
 	// followEvery so often a key-ring that could not be had is asked for again.
 	followEvery = time.Second

@@ -23,8 +23,8 @@ type Finding struct {
 }
 
 const (
-	// again is how soon a cluster is normal after it was overloaded, in seconds (design of
-	// operations).
+	// again is how soon a cluster is normal after it was overloaded, in seconds (our
+	// promise).
 	again = 5.0
 	// few verifications have no p99 that would come again: of fifty it is the slowest.
 	few = 50

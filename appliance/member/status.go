@@ -50,7 +50,7 @@ type Standing struct {
 	Replaces string // the name of whose place it will take; empty: none
 }
 
-// warnSkew of clocks (design of the cluster).
+// warnSkew of clocks (ours: far more than servers with NTP differ by).
 const warnSkew = 2 * time.Second
 
 // warnExpiry of a certificate that has not renewed itself.

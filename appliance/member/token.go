@@ -20,7 +20,7 @@ const (
 	maxToken    = 4 << 10
 	secretSize  = 32
 	keySize     = 16
-	// InviteFor is how long an invitation is good (design of the cluster).
+	// InviteFor is how long an invitation is good (ours: time to take it to the other server).
 	InviteFor = 10 * time.Minute
 )
 

@@ -21,7 +21,7 @@ import (
 
 const (
 	// Valid is how long a node's certificate is: short, as it is renewed by the
-	// node itself (design of the cluster). Renew at two thirds.
+	// node itself. Renew at two thirds.
 	Valid = 30 * 24 * time.Hour
 	// authorityValid outlives a machine; an operator has it replaced before.
 	authorityValid = 10 * 365 * 24 * time.Hour

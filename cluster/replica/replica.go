@@ -78,8 +78,8 @@ type limits struct {
 	readers, writers int // requests at a time
 }
 
-// usual limits, all of them ours. The promise is an answer within 5 s (design:
-// cluster), so that is what a second copy may take.
+// usual limits, all of them ours. The promise is an answer within 5 s,
+// so that is what a second copy may take.
 func usual() limits {
 	return limits{
 		idle: 10 * time.Second, send: 5 * time.Second, hedge: time.Second, ask: 5 * time.Second,

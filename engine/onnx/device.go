@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// batchMost pictures go into one run on a card (design: onnx).
+	// batchMost pictures go into one run on a card (ours: it bounds the card's memory and a picture's wait).
 	batchMost = 32
 	// cardWork is how many verifications fill the batches of one card (ours: half a batch
 	// each of what a verification asks for one by one).

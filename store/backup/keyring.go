@@ -18,7 +18,7 @@ import (
 const (
 	ringFolder = "keyring"
 	endFolder  = "end"
-	// KeepKeys so long: a key that was destroyed is then gone everywhere (design: the
+	// KeepKeys so long: a key that was destroyed is then gone everywhere (the
 	// month within which an erasure is complete).
 	KeepKeys = 30 * 24 * time.Hour
 	// renewKeys so often, also where nothing has changed, so that the newest copy never

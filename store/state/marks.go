@@ -4,7 +4,7 @@ import "slices"
 
 const (
 	// markEvery so many indexes of the log an entry is marked: minutes at the
-	// rate of a bank, and dear to nobody (design of the cluster).
+	// rate of a bank, and dear to nobody.
 	markEvery = 1000
 	// marksKept reach back as far as the log's trailing entries: whoever is
 	// further behind is sent the state, and then has no marks of its own.

@@ -26,7 +26,7 @@ const (
 const MaxAttempts = 3
 
 // Tries is how many captures a slot of evidence takes (document 3, selfie 3,
-// liveness 2: the API's design); 0: there is no such slot.
+// liveness 2: too few to try for a lucky one); 0: there is no such slot.
 func Tries(slot string) uint32 {
 	switch slot {
 	case "document_front", "document_back", "selfie":

@@ -26,7 +26,7 @@ import (
 	"gatehouse/store/state"
 )
 
-// readyGoal and rebuildGoal are those of the gallery's design, for a million.
+// readyGoal and rebuildGoal are ours, for a million: a node decides nothing until then.
 const (
 	readyRows   = 1_000_000
 	readyGoal   = 5

@@ -162,7 +162,7 @@ func (w *Writer) evidence(session, subject, slot string) (*command.Command, erro
 			Route: "PUT /v1/sessions/{session}/evidence/{slot}", Openings: Bytes(max(0, w.Openings[Evidence]-len(slot)))})
 }
 
-// captures that a session takes, by slot (the API's design); together with the
+// captures that a session takes, by slot (state.Tries); together with the
 // command that makes it they are twenty.
 func captures() map[string]int {
 	return map[string]int{"document_front": 3, "document_back": 3, "selfie": 3,
