@@ -13,6 +13,7 @@ package command
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	descriptorpb "google.golang.org/protobuf/types/descriptorpb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -25,80 +26,77 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Type of a command. Append-only.
+// Type of a command: the table of them all. Append-only.
 type Type int32
 
 const (
-	Type_NONE           Type = 0
-	Type_FOUND          Type = 1  // Found: the first command of a cluster
-	Type_SETUP          Type = 2  // Setup: the first tenant and administrator
-	Type_CREATE_TENANT  Type = 3  // CreateTenant
-	Type_CREATE_CLIENT  Type = 4  // CreateClient
-	Type_REVOKE_CLIENT  Type = 5  // RevokeClient
-	Type_CREATE_SESSION Type = 6  // CreateSession
-	Type_ADD_EVIDENCE   Type = 7  // AddEvidence
-	Type_SUBMIT         Type = 8  // Submit
-	Type_RETRY          Type = 9  // Retry: a worker died over an attempt
-	Type_COMPLETE       Type = 10 // Complete: the decision
-	Type_RETURN         Type = 11 // Return: evidence could not be used; collect again
-	Type_FAIL           Type = 12 // Fail: no decision can be reached
-	Type_RECORD         Type = 13 // no payload: only events (accesses, denials)
-	Type_TICK           Type = 14 // Tick: the leader's time, for all that expires
-	Type_ERASE_SUBJECT  Type = 15 // EraseSubject
-	Type_FINALISE       Type = 16 // Finalise: raises the active version
-	Type_RENEW_CODE     Type = 17 // RenewCode: another setup code, while none was used
-	Type_BLOCK          Type = 18 // Block: a face that must not pass
-	Type_UNBLOCK        Type = 19 // Unblock
-	Type_SEAL_SEGMENT   Type = 20 // SealSegment: leaves that a file holds leave the state
-	Type_COSIGN         Type = 21 // Cosign: a witness's signature under a checkpoint
-	// Since version 2.
-	Type_SET_AUTHORITY Type = 22 // SetAuthority: who certifies the members
-	Type_SET_RING      Type = 23 // SetRing: the key-ring that is in force
-	Type_INVITE        Type = 24 // Invite: one node may join
-	Type_JOIN          Type = 25 // Join: a member, by an invitation or as the first
-	Type_CHANGE_MEMBER Type = 26 // ChangeMember
-	Type_REMOVE_MEMBER Type = 27 // RemoveMember
-	Type_REASSIGN      Type = 28 // Reassign: another node takes a job, for no fault of the job's
-	// Since version 3.
-	Type_START_EPOCH      Type = 29 // StartEpoch: the audit logs go on under another origin
-	Type_CHANGE_AUTHORITY Type = 30 // ChangeAuthority: one step of its rotation
-	// Since version 4.
-	Type_CLAIM_CASE       Type = 34 // ClaimCase
-	Type_RELEASE_CASE     Type = 35 // ReleaseCase
-	Type_DECIDE_CASE      Type = 36 // DecideCase: a person's vote
-	Type_ESCALATE_CASE    Type = 37 // EscalateCase: to compliance
-	Type_ADD_WEBHOOK      Type = 38 // AddWebhook
-	Type_CHANGE_WEBHOOK   Type = 39 // ChangeWebhook
-	Type_REMOVE_WEBHOOK   Type = 40 // RemoveWebhook, with all that waits for it
-	Type_SETTLE_NOTICES   Type = 41 // SettleNotices: what was delivered, and what was given up
-	Type_RESEND_NOTICES   Type = 42 // ResendNotices: what was given up is sent again
-	Type_REOPEN_CASE      Type = 43 // ReopenCase: what was decided is open again
-	Type_RETAKE_CASE      Type = 44 // RetakeCase: a person needs other pictures
-	Type_SAVE_USER        Type = 47 // SaveUser: somebody who signs in, and the browser where that is
-	Type_END_LOGINS       Type = 48 // EndLogins: somebody is signed out, in one browser or in all
-	Type_NOTE_LOGINS      Type = 49 // NoteLogins: which are in use
-	Type_SLOW_SIGNIN      Type = 50 // SlowSignin: a name was given too many wrong passwords
-	Type_SET_PROVIDER     Type = 51 // SetProvider: who signs in a tenant's staff for it
-	Type_SET_BACKUP       Type = 60 // SetBackup: where the archive is, and what opens it
-	Type_RENEW_SHARDS     Type = 61 // RenewShards: their people get other keys, so that earlier ones can end
-	Type_REWRAP_SUBJECTS  Type = 62 // RewrapSubjects: some of them have
-	Type_END_RENEWAL      Type = 63 // EndRenewal: the earlier keys are destroyed
-	Type_NOTE_WIPED       Type = 64 // NoteWiped: a node has nothing left of them
-	Type_ROTATE_KEYS      Type = 65 // RotateKeys: all that there are now are to be replaced
-	Type_RESEAL           Type = 66 // Reseal: rows are sealed under other keys
-	Type_SET_RETENTION    Type = 70 // SetRetention: how long a tenant's data is kept
-	Type_SET_HOLD         Type = 71 // SetHold: nothing of a person or session is deleted
-	Type_CLEAR_HOLD       Type = 72 // ClearHold
-	Type_SET_RELATIONSHIP Type = 73 // SetRelationship: whether a person is the bank's customer
-	Type_CHANGE_POLICY    Type = 90 // ChangePolicy: a tenant's rules or settings are others
-	Type_SETTLE_POLICY    Type = 91 // SettlePolicy: somebody else has approved such a change, or it is dropped
-	Type_SET_QUOTA        Type = 92 // SetQuota: how much a tenant may use
-	Type_IMPORT_LIST      Type = 80 // ImportList: a screening list, which is not in force yet
-	Type_ACTIVATE_LIST    Type = 81 // ActivateList
-	Type_UNDO_LIST        Type = 82 // UndoList: what was in force before is so again
-	Type_REMOVE_LIST      Type = 83 // RemoveList
-	Type_JUDGE_HIT        Type = 84 // JudgeHit: whether somebody is who a list names
-	Type_REPEAT_SCREENING Type = 85 // RepeatScreening: some of those on file were compared with what has changed in a list
+	Type_NONE             Type = 0
+	Type_FOUND            Type = 1 // the first command of a cluster
+	Type_SETUP            Type = 2 // the first tenant and administrator
+	Type_CREATE_TENANT    Type = 3
+	Type_CREATE_CLIENT    Type = 4
+	Type_REVOKE_CLIENT    Type = 5
+	Type_CREATE_SESSION   Type = 6
+	Type_ADD_EVIDENCE     Type = 7
+	Type_SUBMIT           Type = 8
+	Type_RETRY            Type = 9  // a worker died over an attempt
+	Type_COMPLETE         Type = 10 // the decision
+	Type_RETURN           Type = 11 // evidence could not be used; collect again
+	Type_FAIL             Type = 12 // no decision can be reached
+	Type_RECORD           Type = 13 // only events (accesses, denials)
+	Type_TICK             Type = 14 // the leader's time, for all that expires
+	Type_ERASE_SUBJECT    Type = 15
+	Type_FINALISE         Type = 16 // raises the active version
+	Type_RENEW_CODE       Type = 17 // another setup code, while none was used
+	Type_BLOCK            Type = 18 // a face that must not pass
+	Type_UNBLOCK          Type = 19
+	Type_SEAL_SEGMENT     Type = 20 // leaves that a file holds leave the state
+	Type_COSIGN           Type = 21 // a witness's signature under a checkpoint
+	Type_SET_AUTHORITY    Type = 22 // who certifies the members
+	Type_SET_RING         Type = 23 // the key-ring that is in force
+	Type_INVITE           Type = 24 // one node may join
+	Type_JOIN             Type = 25 // a member, by an invitation or as the first
+	Type_CHANGE_MEMBER    Type = 26
+	Type_REMOVE_MEMBER    Type = 27
+	Type_REASSIGN         Type = 28 // another node takes a job, for no fault of the job's
+	Type_START_EPOCH      Type = 29 // the audit logs go on under another origin
+	Type_CHANGE_AUTHORITY Type = 30 // one step of its rotation
+	Type_CLAIM_CASE       Type = 34
+	Type_RELEASE_CASE     Type = 35
+	Type_DECIDE_CASE      Type = 36 // a person's vote
+	Type_ESCALATE_CASE    Type = 37 // to compliance
+	Type_ADD_WEBHOOK      Type = 38
+	Type_CHANGE_WEBHOOK   Type = 39
+	Type_REMOVE_WEBHOOK   Type = 40 // with all that waits for it
+	Type_SETTLE_NOTICES   Type = 41 // what was delivered, and what was given up
+	Type_RESEND_NOTICES   Type = 42 // what was given up is sent again
+	Type_REOPEN_CASE      Type = 43 // what was decided is open again
+	Type_RETAKE_CASE      Type = 44 // a person needs other pictures
+	Type_SAVE_USER        Type = 47 // somebody who signs in, and the browser where that is
+	Type_END_LOGINS       Type = 48 // somebody is signed out, in one browser or in all
+	Type_NOTE_LOGINS      Type = 49 // which are in use
+	Type_SLOW_SIGNIN      Type = 50 // a name was given too many wrong passwords
+	Type_SET_PROVIDER     Type = 51 // who signs in a tenant's staff for it
+	Type_SET_BACKUP       Type = 60 // where the archive is, and what opens it
+	Type_RENEW_SHARDS     Type = 61 // their people get other keys, so that earlier ones can end
+	Type_REWRAP_SUBJECTS  Type = 62 // some of them have
+	Type_END_RENEWAL      Type = 63 // the earlier keys are destroyed
+	Type_NOTE_WIPED       Type = 64 // a node has nothing left of them
+	Type_ROTATE_KEYS      Type = 65 // all that there are now are to be replaced
+	Type_RESEAL           Type = 66 // rows are sealed under other keys
+	Type_SET_RETENTION    Type = 70 // how long a tenant's data is kept
+	Type_SET_HOLD         Type = 71 // nothing of a person or session is deleted
+	Type_CLEAR_HOLD       Type = 72
+	Type_SET_RELATIONSHIP Type = 73 // whether a person is the bank's customer
+	Type_IMPORT_LIST      Type = 80 // a screening list, which is not in force yet
+	Type_ACTIVATE_LIST    Type = 81
+	Type_UNDO_LIST        Type = 82 // what was in force before is so again
+	Type_REMOVE_LIST      Type = 83
+	Type_JUDGE_HIT        Type = 84 // whether somebody is who a list names
+	Type_REPEAT_SCREENING Type = 85 // some of those on file were compared with what has changed in a list
+	Type_CHANGE_POLICY    Type = 90 // a tenant's rules or settings are others
+	Type_SETTLE_POLICY    Type = 91 // somebody else has approved such a change, or it is dropped
+	Type_SET_QUOTA        Type = 92 // how much a tenant may use
 )
 
 // Enum value maps for Type.
@@ -162,15 +160,15 @@ var (
 		71: "SET_HOLD",
 		72: "CLEAR_HOLD",
 		73: "SET_RELATIONSHIP",
-		90: "CHANGE_POLICY",
-		91: "SETTLE_POLICY",
-		92: "SET_QUOTA",
 		80: "IMPORT_LIST",
 		81: "ACTIVATE_LIST",
 		82: "UNDO_LIST",
 		83: "REMOVE_LIST",
 		84: "JUDGE_HIT",
 		85: "REPEAT_SCREENING",
+		90: "CHANGE_POLICY",
+		91: "SETTLE_POLICY",
+		92: "SET_QUOTA",
 	}
 	Type_value = map[string]int32{
 		"NONE":             0,
@@ -231,15 +229,15 @@ var (
 		"SET_HOLD":         71,
 		"CLEAR_HOLD":       72,
 		"SET_RELATIONSHIP": 73,
-		"CHANGE_POLICY":    90,
-		"SETTLE_POLICY":    91,
-		"SET_QUOTA":        92,
 		"IMPORT_LIST":      80,
 		"ACTIVATE_LIST":    81,
 		"UNDO_LIST":        82,
 		"REMOVE_LIST":      83,
 		"JUDGE_HIT":        84,
 		"REPEAT_SCREENING": 85,
+		"CHANGE_POLICY":    90,
+		"SETTLE_POLICY":    91,
+		"SET_QUOTA":        92,
 	}
 )
 
@@ -9327,11 +9325,48 @@ func (x *Judgement) GetAtNs() int64 {
 	return 0
 }
 
+var file_command_proto_extTypes = []protoimpl.ExtensionInfo{
+	{
+		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
+		ExtensionType: (*uint32)(nil),
+		Field:         50001,
+		Name:          "gatehouse.command.since",
+		Tag:           "varint,50001,opt,name=since",
+		Filename:      "command.proto",
+	},
+	{
+		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
+		ExtensionType: (*string)(nil),
+		Field:         50002,
+		Name:          "gatehouse.command.payload",
+		Tag:           "bytes,50002,opt,name=payload",
+		Filename:      "command.proto",
+	},
+	{
+		ExtendedType:  (*descriptorpb.EnumValueOptions)(nil),
+		ExtensionType: (*bool)(nil),
+		Field:         50003,
+		Name:          "gatehouse.command.cluster",
+		Tag:           "varint,50003,opt,name=cluster",
+		Filename:      "command.proto",
+	},
+}
+
+// Extension fields to descriptorpb.EnumValueOptions.
+var (
+	// optional uint32 since = 50001;
+	E_Since = &file_command_proto_extTypes[0] // the version that brought it
+	// optional string payload = 50002;
+	E_Payload = &file_command_proto_extTypes[1] // its message
+	// optional bool cluster = 50003;
+	E_Cluster = &file_command_proto_extTypes[2] // it is of the cluster's own log, and of no tenant
+)
+
 var File_command_proto protoreflect.FileDescriptor
 
 const file_command_proto_rawDesc = "" +
 	"\n" +
-	"\rcommand.proto\x12\x11gatehouse.command\"\xf8\x02\n" +
+	"\rcommand.proto\x12\x11gatehouse.command\x1a google/protobuf/descriptor.proto\"\xf8\x02\n" +
 	"\aCommand\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12+\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x17.gatehouse.command.TypeR\x04type\x12\x0e\n" +
@@ -10113,88 +10148,96 @@ const file_command_proto_rawDesc = "" +
 	"\x03sum\x18\x01 \x01(\fR\x03sum\x12\x12\n" +
 	"\x04same\x18\x02 \x01(\bR\x04same\x12(\n" +
 	"\x02by\x18\x03 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
-	"\x05at_ns\x18\x04 \x01(\x03R\x04atNs*\xc5\b\n" +
+	"\x05at_ns\x18\x04 \x01(\x03R\x04atNs*\x8f\x13\n" +
 	"\x04Type\x12\b\n" +
-	"\x04NONE\x10\x00\x12\t\n" +
-	"\x05FOUND\x10\x01\x12\t\n" +
-	"\x05SETUP\x10\x02\x12\x11\n" +
-	"\rCREATE_TENANT\x10\x03\x12\x11\n" +
-	"\rCREATE_CLIENT\x10\x04\x12\x11\n" +
-	"\rREVOKE_CLIENT\x10\x05\x12\x12\n" +
-	"\x0eCREATE_SESSION\x10\x06\x12\x10\n" +
-	"\fADD_EVIDENCE\x10\a\x12\n" +
-	"\n" +
-	"\x06SUBMIT\x10\b\x12\t\n" +
-	"\x05RETRY\x10\t\x12\f\n" +
+	"\x04NONE\x10\x00\x12\x18\n" +
+	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
+	"\x05SETUP\x10\x02\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Setup\x12'\n" +
+	"\rCREATE_TENANT\x10\x03\x1a\x14\x88\xb5\x18\x01\x92\xb5\x18\fCreateTenant\x12'\n" +
+	"\rCREATE_CLIENT\x10\x04\x1a\x14\x88\xb5\x18\x01\x92\xb5\x18\fCreateClient\x12'\n" +
+	"\rREVOKE_CLIENT\x10\x05\x1a\x14\x88\xb5\x18\x01\x92\xb5\x18\fRevokeClient\x12)\n" +
+	"\x0eCREATE_SESSION\x10\x06\x1a\x15\x88\xb5\x18\x01\x92\xb5\x18\rCreateSession\x12%\n" +
+	"\fADD_EVIDENCE\x10\a\x1a\x13\x88\xb5\x18\x01\x92\xb5\x18\vAddEvidence\x12\x1a\n" +
+	"\x06SUBMIT\x10\b\x1a\x0e\x88\xb5\x18\x01\x92\xb5\x18\x06Submit\x12\x18\n" +
+	"\x05RETRY\x10\t\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Retry\x12\x1e\n" +
 	"\bCOMPLETE\x10\n" +
-	"\x12\n" +
+	"\x1a\x10\x88\xb5\x18\x01\x92\xb5\x18\bComplete\x12\x1a\n" +
+	"\x06RETURN\x10\v\x1a\x0e\x88\xb5\x18\x01\x92\xb5\x18\x06Return\x12\x16\n" +
+	"\x04FAIL\x10\f\x1a\f\x88\xb5\x18\x01\x92\xb5\x18\x04Fail\x12\x18\n" +
+	"\x06RECORD\x10\r\x1a\f\x88\xb5\x18\x01\x92\xb5\x18\x04Tick\x12\x16\n" +
+	"\x04TICK\x10\x0e\x1a\f\x88\xb5\x18\x01\x92\xb5\x18\x04Tick\x12'\n" +
+	"\rERASE_SUBJECT\x10\x0f\x1a\x14\x88\xb5\x18\x01\x92\xb5\x18\fEraseSubject\x12\x1e\n" +
+	"\bFINALISE\x10\x10\x1a\x10\x88\xb5\x18\x01\x92\xb5\x18\bFinalise\x12!\n" +
 	"\n" +
-	"\x06RETURN\x10\v\x12\b\n" +
-	"\x04FAIL\x10\f\x12\n" +
+	"RENEW_CODE\x10\x11\x1a\x11\x88\xb5\x18\x01\x92\xb5\x18\tRenewCode\x12\x18\n" +
+	"\x05BLOCK\x10\x12\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Block\x12\x1c\n" +
+	"\aUNBLOCK\x10\x13\x1a\x0f\x88\xb5\x18\x01\x92\xb5\x18\aUnblock\x12%\n" +
+	"\fSEAL_SEGMENT\x10\x14\x1a\x13\x88\xb5\x18\x01\x92\xb5\x18\vSealSegment\x12\x1a\n" +
+	"\x06COSIGN\x10\x15\x1a\x0e\x88\xb5\x18\x01\x92\xb5\x18\x06Cosign\x12+\n" +
+	"\rSET_AUTHORITY\x10\x16\x1a\x18\x88\xb5\x18\x02\x92\xb5\x18\fSetAuthority\x98\xb5\x18\x01\x12!\n" +
+	"\bSET_RING\x10\x17\x1a\x13\x88\xb5\x18\x02\x92\xb5\x18\aSetRing\x98\xb5\x18\x01\x12\x1e\n" +
+	"\x06INVITE\x10\x18\x1a\x12\x88\xb5\x18\x02\x92\xb5\x18\x06Invite\x98\xb5\x18\x01\x12\x1a\n" +
+	"\x04JOIN\x10\x19\x1a\x10\x88\xb5\x18\x02\x92\xb5\x18\x04Join\x98\xb5\x18\x01\x12+\n" +
+	"\rCHANGE_MEMBER\x10\x1a\x1a\x18\x88\xb5\x18\x02\x92\xb5\x18\fChangeMember\x98\xb5\x18\x01\x12+\n" +
+	"\rREMOVE_MEMBER\x10\x1b\x1a\x18\x88\xb5\x18\x02\x92\xb5\x18\fRemoveMember\x98\xb5\x18\x01\x12\x1e\n" +
+	"\bREASSIGN\x10\x1c\x1a\x10\x88\xb5\x18\x02\x92\xb5\x18\bReassign\x12#\n" +
+	"\vSTART_EPOCH\x10\x1d\x1a\x12\x88\xb5\x18\x03\x92\xb5\x18\n" +
+	"StartEpoch\x121\n" +
+	"\x10CHANGE_AUTHORITY\x10\x1e\x1a\x1b\x88\xb5\x18\x03\x92\xb5\x18\x0fChangeAuthority\x98\xb5\x18\x01\x12!\n" +
 	"\n" +
-	"\x06RECORD\x10\r\x12\b\n" +
-	"\x04TICK\x10\x0e\x12\x11\n" +
-	"\rERASE_SUBJECT\x10\x0f\x12\f\n" +
-	"\bFINALISE\x10\x10\x12\x0e\n" +
+	"CLAIM_CASE\x10\"\x1a\x11\x88\xb5\x18\x04\x92\xb5\x18\tClaimCase\x12%\n" +
+	"\fRELEASE_CASE\x10#\x1a\x13\x88\xb5\x18\x04\x92\xb5\x18\vReleaseCase\x12#\n" +
+	"\vDECIDE_CASE\x10$\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"DecideCase\x12'\n" +
+	"\rESCALATE_CASE\x10%\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fEscalateCase\x12#\n" +
+	"\vADD_WEBHOOK\x10&\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"AddWebhook\x12)\n" +
+	"\x0eCHANGE_WEBHOOK\x10'\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\rChangeWebhook\x12)\n" +
+	"\x0eREMOVE_WEBHOOK\x10(\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\rRemoveWebhook\x12-\n" +
+	"\x0eSETTLE_NOTICES\x10)\x1a\x19\x88\xb5\x18\x04\x92\xb5\x18\rSettleNotices\x98\xb5\x18\x01\x12)\n" +
+	"\x0eRESEND_NOTICES\x10*\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\rResendNotices\x12#\n" +
+	"\vREOPEN_CASE\x10+\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"ReopenCase\x12#\n" +
+	"\vRETAKE_CASE\x10,\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"RetakeCase\x12\x1f\n" +
+	"\tSAVE_USER\x10/\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSaveUser\x12!\n" +
 	"\n" +
-	"RENEW_CODE\x10\x11\x12\t\n" +
-	"\x05BLOCK\x10\x12\x12\v\n" +
-	"\aUNBLOCK\x10\x13\x12\x10\n" +
-	"\fSEAL_SEGMENT\x10\x14\x12\n" +
+	"END_LOGINS\x100\x1a\x11\x88\xb5\x18\x04\x92\xb5\x18\tEndLogins\x12'\n" +
+	"\vNOTE_LOGINS\x101\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"NoteLogins\x98\xb5\x18\x01\x12#\n" +
+	"\vSLOW_SIGNIN\x102\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"SlowSignin\x12%\n" +
+	"\fSET_PROVIDER\x103\x1a\x13\x88\xb5\x18\x04\x92\xb5\x18\vSetProvider\x12%\n" +
 	"\n" +
-	"\x06COSIGN\x10\x15\x12\x11\n" +
-	"\rSET_AUTHORITY\x10\x16\x12\f\n" +
-	"\bSET_RING\x10\x17\x12\n" +
+	"SET_BACKUP\x10<\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\tSetBackup\x98\xb5\x18\x01\x12)\n" +
+	"\fRENEW_SHARDS\x10=\x1a\x17\x88\xb5\x18\x04\x92\xb5\x18\vRenewShards\x98\xb5\x18\x01\x12/\n" +
+	"\x0fREWRAP_SUBJECTS\x10>\x1a\x1a\x88\xb5\x18\x04\x92\xb5\x18\x0eRewrapSubjects\x98\xb5\x18\x01\x12'\n" +
+	"\vEND_RENEWAL\x10?\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"EndRenewal\x98\xb5\x18\x01\x12%\n" +
 	"\n" +
-	"\x06INVITE\x10\x18\x12\b\n" +
-	"\x04JOIN\x10\x19\x12\x11\n" +
-	"\rCHANGE_MEMBER\x10\x1a\x12\x11\n" +
-	"\rREMOVE_MEMBER\x10\x1b\x12\f\n" +
-	"\bREASSIGN\x10\x1c\x12\x0f\n" +
-	"\vSTART_EPOCH\x10\x1d\x12\x14\n" +
-	"\x10CHANGE_AUTHORITY\x10\x1e\x12\x0e\n" +
+	"NOTE_WIPED\x10@\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\tNoteWiped\x98\xb5\x18\x01\x12'\n" +
+	"\vROTATE_KEYS\x10A\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"RotateKeys\x98\xb5\x18\x01\x12\x1e\n" +
+	"\x06RESEAL\x10B\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\x06Reseal\x98\xb5\x18\x01\x12'\n" +
+	"\rSET_RETENTION\x10F\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fSetRetention\x12\x1d\n" +
+	"\bSET_HOLD\x10G\x1a\x0f\x88\xb5\x18\x04\x92\xb5\x18\aSetHold\x12!\n" +
 	"\n" +
-	"CLAIM_CASE\x10\"\x12\x10\n" +
-	"\fRELEASE_CASE\x10#\x12\x0f\n" +
-	"\vDECIDE_CASE\x10$\x12\x11\n" +
-	"\rESCALATE_CASE\x10%\x12\x0f\n" +
-	"\vADD_WEBHOOK\x10&\x12\x12\n" +
-	"\x0eCHANGE_WEBHOOK\x10'\x12\x12\n" +
-	"\x0eREMOVE_WEBHOOK\x10(\x12\x12\n" +
-	"\x0eSETTLE_NOTICES\x10)\x12\x12\n" +
-	"\x0eRESEND_NOTICES\x10*\x12\x0f\n" +
-	"\vREOPEN_CASE\x10+\x12\x0f\n" +
-	"\vRETAKE_CASE\x10,\x12\r\n" +
-	"\tSAVE_USER\x10/\x12\x0e\n" +
-	"\n" +
-	"END_LOGINS\x100\x12\x0f\n" +
-	"\vNOTE_LOGINS\x101\x12\x0f\n" +
-	"\vSLOW_SIGNIN\x102\x12\x10\n" +
-	"\fSET_PROVIDER\x103\x12\x0e\n" +
-	"\n" +
-	"SET_BACKUP\x10<\x12\x10\n" +
-	"\fRENEW_SHARDS\x10=\x12\x13\n" +
-	"\x0fREWRAP_SUBJECTS\x10>\x12\x0f\n" +
-	"\vEND_RENEWAL\x10?\x12\x0e\n" +
-	"\n" +
-	"NOTE_WIPED\x10@\x12\x0f\n" +
-	"\vROTATE_KEYS\x10A\x12\n" +
-	"\n" +
-	"\x06RESEAL\x10B\x12\x11\n" +
-	"\rSET_RETENTION\x10F\x12\f\n" +
-	"\bSET_HOLD\x10G\x12\x0e\n" +
-	"\n" +
-	"CLEAR_HOLD\x10H\x12\x14\n" +
-	"\x10SET_RELATIONSHIP\x10I\x12\x11\n" +
-	"\rCHANGE_POLICY\x10Z\x12\x11\n" +
-	"\rSETTLE_POLICY\x10[\x12\r\n" +
-	"\tSET_QUOTA\x10\\\x12\x0f\n" +
-	"\vIMPORT_LIST\x10P\x12\x11\n" +
-	"\rACTIVATE_LIST\x10Q\x12\r\n" +
-	"\tUNDO_LIST\x10R\x12\x0f\n" +
-	"\vREMOVE_LIST\x10S\x12\r\n" +
-	"\tJUDGE_HIT\x10T\x12\x14\n" +
-	"\x10REPEAT_SCREENING\x10UB\x19Z\x17gatehouse/store/commandb\x06proto3"
+	"CLEAR_HOLD\x10H\x1a\x11\x88\xb5\x18\x04\x92\xb5\x18\tClearHold\x12-\n" +
+	"\x10SET_RELATIONSHIP\x10I\x1a\x17\x88\xb5\x18\x04\x92\xb5\x18\x0fSetRelationship\x12#\n" +
+	"\vIMPORT_LIST\x10P\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"ImportList\x12'\n" +
+	"\rACTIVATE_LIST\x10Q\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fActivateList\x12\x1f\n" +
+	"\tUNDO_LIST\x10R\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bUndoList\x12#\n" +
+	"\vREMOVE_LIST\x10S\x1a\x12\x88\xb5\x18\x04\x92\xb5\x18\n" +
+	"RemoveList\x12\x1f\n" +
+	"\tJUDGE_HIT\x10T\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bJudgeHit\x12-\n" +
+	"\x10REPEAT_SCREENING\x10U\x1a\x17\x88\xb5\x18\x04\x92\xb5\x18\x0fRepeatScreening\x12'\n" +
+	"\rCHANGE_POLICY\x10Z\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fChangePolicy\x12'\n" +
+	"\rSETTLE_POLICY\x10[\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fSettlePolicy\x12\x1f\n" +
+	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota:9\n" +
+	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
+	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
+	"\acluster\x12!.google.protobuf.EnumValueOptions\x18ӆ\x03 \x01(\bR\aclusterB\x19Z\x17gatehouse/store/commandb\x06proto3"
 
 var (
 	file_command_proto_rawDescOnce sync.Once
@@ -10211,136 +10254,137 @@ func file_command_proto_rawDescGZIP() []byte {
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
 var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 129)
 var file_command_proto_goTypes = []any{
-	(Type)(0),               // 0: gatehouse.command.Type
-	(*Command)(nil),         // 1: gatehouse.command.Command
-	(*Actor)(nil),           // 2: gatehouse.command.Actor
-	(*Idempotency)(nil),     // 3: gatehouse.command.Idempotency
-	(*Event)(nil),           // 4: gatehouse.command.Event
-	(*Found)(nil),           // 5: gatehouse.command.Found
-	(*Setup)(nil),           // 6: gatehouse.command.Setup
-	(*CreateTenant)(nil),    // 7: gatehouse.command.CreateTenant
-	(*CreateClient)(nil),    // 8: gatehouse.command.CreateClient
-	(*RevokeClient)(nil),    // 9: gatehouse.command.RevokeClient
-	(*CreateSession)(nil),   // 10: gatehouse.command.CreateSession
-	(*AddEvidence)(nil),     // 11: gatehouse.command.AddEvidence
-	(*Submit)(nil),          // 12: gatehouse.command.Submit
-	(*Retry)(nil),           // 13: gatehouse.command.Retry
-	(*Complete)(nil),        // 14: gatehouse.command.Complete
-	(*Screened)(nil),        // 15: gatehouse.command.Screened
-	(*Return)(nil),          // 16: gatehouse.command.Return
-	(*Fail)(nil),            // 17: gatehouse.command.Fail
-	(*ClaimCase)(nil),       // 18: gatehouse.command.ClaimCase
-	(*ReleaseCase)(nil),     // 19: gatehouse.command.ReleaseCase
-	(*DecideCase)(nil),      // 20: gatehouse.command.DecideCase
-	(*EscalateCase)(nil),    // 21: gatehouse.command.EscalateCase
-	(*ReopenCase)(nil),      // 22: gatehouse.command.ReopenCase
-	(*RetakeCase)(nil),      // 23: gatehouse.command.RetakeCase
-	(*Tick)(nil),            // 24: gatehouse.command.Tick
-	(*EraseSubject)(nil),    // 25: gatehouse.command.EraseSubject
-	(*Finalise)(nil),        // 26: gatehouse.command.Finalise
-	(*RenewCode)(nil),       // 27: gatehouse.command.RenewCode
-	(*Block)(nil),           // 28: gatehouse.command.Block
-	(*Unblock)(nil),         // 29: gatehouse.command.Unblock
-	(*SealSegment)(nil),     // 30: gatehouse.command.SealSegment
-	(*Cosign)(nil),          // 31: gatehouse.command.Cosign
-	(*SetAuthority)(nil),    // 32: gatehouse.command.SetAuthority
-	(*StartEpoch)(nil),      // 33: gatehouse.command.StartEpoch
-	(*Signed)(nil),          // 34: gatehouse.command.Signed
-	(*ChangeAuthority)(nil), // 35: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),         // 36: gatehouse.command.SetRing
-	(*Invite)(nil),          // 37: gatehouse.command.Invite
-	(*Join)(nil),            // 38: gatehouse.command.Join
-	(*ChangeMember)(nil),    // 39: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),    // 40: gatehouse.command.RemoveMember
-	(*Reassign)(nil),        // 41: gatehouse.command.Reassign
-	(*AddWebhook)(nil),      // 42: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),   // 43: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),   // 44: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),   // 45: gatehouse.command.SettleNotices
-	(*Settled)(nil),         // 46: gatehouse.command.Settled
-	(*ResendNotices)(nil),   // 47: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),        // 48: gatehouse.command.SaveUser
-	(*EndLogins)(nil),       // 49: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),      // 50: gatehouse.command.NoteLogins
-	(*Seen)(nil),            // 51: gatehouse.command.Seen
-	(*SlowSignin)(nil),      // 52: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),     // 53: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),    // 54: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),    // 55: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),        // 56: gatehouse.command.SetQuota
-	(*ImportList)(nil),      // 57: gatehouse.command.ImportList
-	(*ActivateList)(nil),    // 58: gatehouse.command.ActivateList
-	(*UndoList)(nil),        // 59: gatehouse.command.UndoList
-	(*RemoveList)(nil),      // 60: gatehouse.command.RemoveList
-	(*JudgeHit)(nil),        // 61: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil), // 62: gatehouse.command.RepeatScreening
-	(*RenewShards)(nil),     // 63: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),  // 64: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),       // 65: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),      // 66: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),       // 67: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),      // 68: gatehouse.command.RotateKeys
-	(*Reseal)(nil),          // 69: gatehouse.command.Reseal
-	(*Resealed)(nil),        // 70: gatehouse.command.Resealed
-	(*Answer)(nil),          // 71: gatehouse.command.Answer
-	(*Tenant)(nil),          // 72: gatehouse.command.Tenant
-	(*Client)(nil),          // 73: gatehouse.command.Client
-	(*Subject)(nil),         // 74: gatehouse.command.Subject
-	(*Renewal)(nil),         // 75: gatehouse.command.Renewal
-	(*Shards)(nil),          // 76: gatehouse.command.Shards
-	(*Wiped)(nil),           // 77: gatehouse.command.Wiped
-	(*Consent)(nil),         // 78: gatehouse.command.Consent
-	(*Session)(nil),         // 79: gatehouse.command.Session
-	(*Evidence)(nil),        // 80: gatehouse.command.Evidence
-	(*Result)(nil),          // 81: gatehouse.command.Result
-	(*Template)(nil),        // 82: gatehouse.command.Template
-	(*Enrolment)(nil),       // 83: gatehouse.command.Enrolment
-	(*Blocked)(nil),         // 84: gatehouse.command.Blocked
-	(*Replay)(nil),          // 85: gatehouse.command.Replay
-	(*Head)(nil),            // 86: gatehouse.command.Head
-	(*Cosignature)(nil),     // 87: gatehouse.command.Cosignature
-	(*Authority)(nil),       // 88: gatehouse.command.Authority
-	(*Ring)(nil),            // 89: gatehouse.command.Ring
-	(*Invitation)(nil),      // 90: gatehouse.command.Invitation
-	(*Member)(nil),          // 91: gatehouse.command.Member
-	(*Webhook)(nil),         // 92: gatehouse.command.Webhook
-	(*Webhooks)(nil),        // 93: gatehouse.command.Webhooks
-	(*Secret)(nil),          // 94: gatehouse.command.Secret
-	(*Notice)(nil),          // 95: gatehouse.command.Notice
-	(*Backlog)(nil),         // 96: gatehouse.command.Backlog
-	(*Triage)(nil),          // 97: gatehouse.command.Triage
-	(*Case)(nil),            // 98: gatehouse.command.Case
-	(*Step)(nil),            // 99: gatehouse.command.Step
-	(*Desk)(nil),            // 100: gatehouse.command.Desk
-	(*User)(nil),            // 101: gatehouse.command.User
-	(*Login)(nil),           // 102: gatehouse.command.Login
-	(*Provider)(nil),        // 103: gatehouse.command.Provider
-	(*Group)(nil),           // 104: gatehouse.command.Group
-	(*SetBackup)(nil),       // 105: gatehouse.command.SetBackup
-	(*Backup)(nil),          // 106: gatehouse.command.Backup
-	(*Periods)(nil),         // 107: gatehouse.command.Periods
-	(*SetRetention)(nil),    // 108: gatehouse.command.SetRetention
-	(*Retention)(nil),       // 109: gatehouse.command.Retention
-	(*SetHold)(nil),         // 110: gatehouse.command.SetHold
-	(*ClearHold)(nil),       // 111: gatehouse.command.ClearHold
-	(*Hold)(nil),            // 112: gatehouse.command.Hold
-	(*SetRelationship)(nil), // 113: gatehouse.command.SetRelationship
-	(*Policy)(nil),          // 114: gatehouse.command.Policy
-	(*Standing)(nil),        // 115: gatehouse.command.Standing
-	(*Proposal)(nil),        // 116: gatehouse.command.Proposal
-	(*Quota)(nil),           // 117: gatehouse.command.Quota
-	(*Usage)(nil),           // 118: gatehouse.command.Usage
-	(*List)(nil),            // 119: gatehouse.command.List
-	(*Repeat)(nil),          // 120: gatehouse.command.Repeat
-	(*Raised)(nil),          // 121: gatehouse.command.Raised
-	(*Identity)(nil),        // 122: gatehouse.command.Identity
-	(*ListVersion)(nil),     // 123: gatehouse.command.ListVersion
-	(*ListFile)(nil),        // 124: gatehouse.command.ListFile
-	(*Judgement)(nil),       // 125: gatehouse.command.Judgement
-	nil,                     // 126: gatehouse.command.Event.CommitmentsEntry
-	nil,                     // 127: gatehouse.command.Event.FactsEntry
-	nil,                     // 128: gatehouse.command.Return.RetakesEntry
-	nil,                     // 129: gatehouse.command.RetakeCase.RetakesEntry
+	(Type)(0),                             // 0: gatehouse.command.Type
+	(*Command)(nil),                       // 1: gatehouse.command.Command
+	(*Actor)(nil),                         // 2: gatehouse.command.Actor
+	(*Idempotency)(nil),                   // 3: gatehouse.command.Idempotency
+	(*Event)(nil),                         // 4: gatehouse.command.Event
+	(*Found)(nil),                         // 5: gatehouse.command.Found
+	(*Setup)(nil),                         // 6: gatehouse.command.Setup
+	(*CreateTenant)(nil),                  // 7: gatehouse.command.CreateTenant
+	(*CreateClient)(nil),                  // 8: gatehouse.command.CreateClient
+	(*RevokeClient)(nil),                  // 9: gatehouse.command.RevokeClient
+	(*CreateSession)(nil),                 // 10: gatehouse.command.CreateSession
+	(*AddEvidence)(nil),                   // 11: gatehouse.command.AddEvidence
+	(*Submit)(nil),                        // 12: gatehouse.command.Submit
+	(*Retry)(nil),                         // 13: gatehouse.command.Retry
+	(*Complete)(nil),                      // 14: gatehouse.command.Complete
+	(*Screened)(nil),                      // 15: gatehouse.command.Screened
+	(*Return)(nil),                        // 16: gatehouse.command.Return
+	(*Fail)(nil),                          // 17: gatehouse.command.Fail
+	(*ClaimCase)(nil),                     // 18: gatehouse.command.ClaimCase
+	(*ReleaseCase)(nil),                   // 19: gatehouse.command.ReleaseCase
+	(*DecideCase)(nil),                    // 20: gatehouse.command.DecideCase
+	(*EscalateCase)(nil),                  // 21: gatehouse.command.EscalateCase
+	(*ReopenCase)(nil),                    // 22: gatehouse.command.ReopenCase
+	(*RetakeCase)(nil),                    // 23: gatehouse.command.RetakeCase
+	(*Tick)(nil),                          // 24: gatehouse.command.Tick
+	(*EraseSubject)(nil),                  // 25: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 26: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 27: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 28: gatehouse.command.Block
+	(*Unblock)(nil),                       // 29: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 30: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 31: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 32: gatehouse.command.SetAuthority
+	(*StartEpoch)(nil),                    // 33: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 34: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 35: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 36: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 37: gatehouse.command.Invite
+	(*Join)(nil),                          // 38: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 39: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 40: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 41: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 42: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 43: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 44: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 45: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 46: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 47: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 48: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 49: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 50: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 51: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 52: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 53: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 54: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 55: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 56: gatehouse.command.SetQuota
+	(*ImportList)(nil),                    // 57: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 58: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 59: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 60: gatehouse.command.RemoveList
+	(*JudgeHit)(nil),                      // 61: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 62: gatehouse.command.RepeatScreening
+	(*RenewShards)(nil),                   // 63: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 64: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 65: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 66: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 67: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 68: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 69: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 70: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 71: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 72: gatehouse.command.Tenant
+	(*Client)(nil),                        // 73: gatehouse.command.Client
+	(*Subject)(nil),                       // 74: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 75: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 76: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 77: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 78: gatehouse.command.Consent
+	(*Session)(nil),                       // 79: gatehouse.command.Session
+	(*Evidence)(nil),                      // 80: gatehouse.command.Evidence
+	(*Result)(nil),                        // 81: gatehouse.command.Result
+	(*Template)(nil),                      // 82: gatehouse.command.Template
+	(*Enrolment)(nil),                     // 83: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 84: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 85: gatehouse.command.Replay
+	(*Head)(nil),                          // 86: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 87: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 88: gatehouse.command.Authority
+	(*Ring)(nil),                          // 89: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 90: gatehouse.command.Invitation
+	(*Member)(nil),                        // 91: gatehouse.command.Member
+	(*Webhook)(nil),                       // 92: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 93: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 94: gatehouse.command.Secret
+	(*Notice)(nil),                        // 95: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 96: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 97: gatehouse.command.Triage
+	(*Case)(nil),                          // 98: gatehouse.command.Case
+	(*Step)(nil),                          // 99: gatehouse.command.Step
+	(*Desk)(nil),                          // 100: gatehouse.command.Desk
+	(*User)(nil),                          // 101: gatehouse.command.User
+	(*Login)(nil),                         // 102: gatehouse.command.Login
+	(*Provider)(nil),                      // 103: gatehouse.command.Provider
+	(*Group)(nil),                         // 104: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 105: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 106: gatehouse.command.Backup
+	(*Periods)(nil),                       // 107: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 108: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 109: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 110: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 111: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 112: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 113: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 114: gatehouse.command.Policy
+	(*Standing)(nil),                      // 115: gatehouse.command.Standing
+	(*Proposal)(nil),                      // 116: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 117: gatehouse.command.Quota
+	(*Usage)(nil),                         // 118: gatehouse.command.Usage
+	(*List)(nil),                          // 119: gatehouse.command.List
+	(*Repeat)(nil),                        // 120: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 121: gatehouse.command.Raised
+	(*Identity)(nil),                      // 122: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 123: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 124: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 125: gatehouse.command.Judgement
+	nil,                                   // 126: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 127: gatehouse.command.Event.FactsEntry
+	nil,                                   // 128: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 129: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 130: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
@@ -10425,10 +10469,13 @@ var file_command_proto_depIdxs = []int32{
 	2,   // 79: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
 	2,   // 80: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
 	2,   // 81: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	82,  // [82:82] is the sub-list for method output_type
-	82,  // [82:82] is the sub-list for method input_type
-	82,  // [82:82] is the sub-list for extension type_name
-	82,  // [82:82] is the sub-list for extension extendee
+	130, // 82: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	130, // 83: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	130, // 84: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	85,  // [85:85] is the sub-list for method output_type
+	85,  // [85:85] is the sub-list for method input_type
+	85,  // [85:85] is the sub-list for extension type_name
+	82,  // [82:85] is the sub-list for extension extendee
 	0,   // [0:82] is the sub-list for field type_name
 }
 
@@ -10445,13 +10492,14 @@ func file_command_proto_init() {
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
 			NumMessages:   129,
-			NumExtensions: 0,
+			NumExtensions: 3,
 			NumServices:   0,
 		},
 		GoTypes:           file_command_proto_goTypes,
 		DependencyIndexes: file_command_proto_depIdxs,
 		EnumInfos:         file_command_proto_enumTypes,
 		MessageInfos:      file_command_proto_msgTypes,
+		ExtensionInfos:    file_command_proto_extTypes,
 	}.Build()
 	File_command_proto = out.File
 	file_command_proto_goTypes = nil

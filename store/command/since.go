@@ -16,7 +16,7 @@ const Version = 4
 
 // since is the version that brought what version 1 did not have: an action of an event
 // (audit.Action), or a field ("Session.batch"). All that is new is listed here, and a
-// type in kinds, as a member of an earlier release stops at it: until the version is
+// type in command.proto, as a member of an earlier release stops at it: until the version is
 // active, Fit refuses a type and an action, and leaves a field out.
 //
 // What package state does otherwise than before, with the same commands, asks for
@@ -58,7 +58,7 @@ var ErrNewer = errors.New("newer than the active version")
 // Since is the version that a type or an action came with.
 func Since[T Type | audit.Action](what T) uint32 {
 	if t, ok := any(what).(Type); ok {
-		return max(1, kinds[t].since)
+		return max(1, kinds()[t].since)
 	}
 	return max(1, since[what])
 }

@@ -77,7 +77,7 @@ func TestNewsIsListed(t *testing.T) {
 			}
 			switch since := command.Brought(what); {
 			case !slices.Contains(then, name) && since <= version:
-				t.Errorf("the release of version %d does not know %s: list it in since.go or kinds.go, under a later one", version, name)
+				t.Errorf("the release of version %d does not know %s: list it in since.go or command.proto, under a later one", version, name)
 			case slices.Contains(then, name) && since > version:
 				t.Errorf("the release of version %d knows %s, and it is listed as come with %d", version, name, since)
 			}

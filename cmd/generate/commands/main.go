@@ -29,13 +29,13 @@ func main() {
 }
 
 func generate(dir, file string) error {
-	c := protocompile.Compiler{Resolver: &protocompile.SourceResolver{ImportPaths: []string{dir}}, SourceInfoMode: protocompile.SourceInfoStandard}
+	c := protocompile.Compiler{Resolver: protocompile.WithStandardImports(&protocompile.SourceResolver{ImportPaths: []string{dir}}), SourceInfoMode: protocompile.SourceInfoStandard}
 	files, err := c.Compile(context.Background(), file)
 	if err != nil {
 		return err
 	}
 	// Through bytes, so that the options are of the types that protogen knows.
-	b, err := proto.Marshal(protodesc.ToFileDescriptorProto(files[0]))
+	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(protodesc.ToFileDescriptorProto(files[0]))
 	if err != nil {
 		return err
 	}
@@ -44,13 +44,15 @@ func generate(dir, file string) error {
 		return err
 	}
 	gen, err := protogen.Options{}.New(&pluginpb.CodeGeneratorRequest{
-		FileToGenerate: []string{file}, ProtoFile: []*descriptorpb.FileDescriptorProto{&fd},
+		FileToGenerate: []string{file}, ProtoFile: []*descriptorpb.FileDescriptorProto{protodesc.ToFileDescriptorProto(descriptorpb.File_google_protobuf_descriptor_proto), &fd},
 	})
 	if err != nil {
 		return err
 	}
 	for _, f := range gen.Files {
-		internal_gengo.GenerateFile(gen, f)
+		if f.Generate {
+			internal_gengo.GenerateFile(gen, f)
+		}
 	}
 	for _, f := range gen.Response().File {
 		if err := os.WriteFile(filepath.Join(dir, filepath.Base(f.GetName())), []byte(f.GetContent()), 0o644); err != nil {
