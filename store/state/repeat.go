@@ -133,7 +133,7 @@ func (a *apply) raiseHit(h *command.Raised, p *command.RepeatScreening, event st
 	return true, a.announce(s)
 }
 
-// remark on a case that there is: it has one reason more, and is at the desk for that.
+// remark on a case that there is: it has one reason more.
 func (a *apply) remark(s *command.Session, p *command.RepeatScreening) error {
 	c, err := a.caseOf(s.Id)
 	if err != nil {
@@ -143,16 +143,35 @@ func (a *apply) remark(s *command.Session, p *command.RepeatScreening) error {
 		c.Reasons = append(c.Reasons, p.Reason)
 	}
 	c.Triage.Second = c.Triage.Second || p.Triage.GetSecond()
-	if p.Triage.GetDesk() == DeskCompliance && c.Desk != DeskCompliance {
-		if c.State == CaseOpen {
-			if err := a.toCompliance(c); err != nil {
-				return err
-			}
-		} else {
-			c.Desk = DeskCompliance
-		}
+	if err := a.hasten(c, p.Triage); err != nil {
+		return err
 	}
 	return a.saveCase(c)
+}
+
+// hasten a case to the desk, priority and deadline of a further reason, where these ask for more.
+func (a *apply) hasten(c *command.Case, t *command.Triage) error {
+	moves := t.GetDesk() == DeskCompliance && c.Desk != DeskCompliance
+	urgent := t.GetPriority() != 0 && t.Priority < c.Triage.Priority
+	queued := c.State == CaseOpen && (moves || urgent)
+	if queued {
+		if err := a.leave(c); err != nil {
+			return err
+		}
+	}
+	if moves {
+		c.Desk = DeskCompliance
+	}
+	if urgent {
+		c.Triage.Priority = t.Priority
+	}
+	if urgent && t.WithinNs > 0 {
+		c.Triage.WithinNs, c.DueNs = min(c.Triage.WithinNs, t.WithinNs), min(c.DueNs, a.clock()+t.WithinNs)
+	}
+	if queued {
+		return a.enter(c)
+	}
+	return nil
 }
 
 // withdraw a hit whose entry is gone or another one. Who was approved until the first was

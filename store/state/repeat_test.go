@@ -3,6 +3,7 @@ package state_test
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -10,7 +11,7 @@ import (
 
 // repeated says how far everybody was compared with the list un.
 func (w *world) repeated(p *command.RepeatScreening) *command.Command {
-	p.List, p.Reason, p.Triage = "un", "screening.hit", &command.Triage{Priority: 1, Desk: state.DeskCompliance}
+	p.List, p.Reason, p.Triage = "un", "screening.hit", &command.Triage{Priority: 1, WithinNs: int64(time.Hour), Desk: state.DeskCompliance}
 	return w.command(command.Type_REPEAT_SCREENING, "ten_a", p)
 }
 
@@ -86,6 +87,21 @@ func TestScreenedAgainInReview(t *testing.T) {
 	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", After: "ses_1", Withdrawn: raised("ses_1", "a")}))
 	if s := w.session("ses_1"); s.State != state.InReview {
 		t.Errorf("%v", s)
+	}
+	w.sound()
+}
+
+// A case that could wait a day comes first once a list names its customer.
+func TestLaterHitIsUrgent(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.inReview("ses_1", &command.Triage{Priority: 2, Desk: state.DeskCompliance})
+	w.inReview("ses_2", nil)
+	due := w.caseOf("ses_2").DueNs
+	w.ok(w.imported("un", "lst_1", "", 100, "monday"))
+	w.ok(w.activated("un", "lst_1"))
+	w.ok(w.repeated(&command.RepeatScreening{Version: "lst_1", Raised: raised("ses_2", "a")}))
+	if order, sooner := w.queue(state.DeskCompliance), time.Duration(due-w.caseOf("ses_2").DueNs); order != "ses_2 ses_1" || sooner < 22*time.Hour {
+		t.Errorf("the queue is %s, and the case due %v sooner", order, sooner)
 	}
 	w.sound()
 }
