@@ -26,6 +26,7 @@ import (
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/act"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
@@ -169,6 +170,11 @@ func TestCertificateIsReadAgain(t *testing.T) {
 		t.Errorf("served %q", got)
 	}
 	told(t, n, `"alarm":"certificate_expiring","measured"`)
+	var status api.Status
+	n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).JSON(t, &status)
+	if status.Alarms == nil || !slices.ContainsFunc(*status.Alarms, func(a api.StatusAlarm) bool { return a.Alarm == "certificate_expiring" }) {
+		t.Errorf("the status has the alarms %v", status.Alarms)
+	}
 	write(certificate(t, "second", time.Now().Add(time.Hour)))
 	if got := served(n); got != "second" {
 		t.Errorf("served %q after the change", got)

@@ -2613,9 +2613,11 @@ type SlotRequest struct {
 
 // Status defines model for Status.
 type Status struct {
-	AppliedIndex int64     `json:"applied_index"`
-	Audit        []LogHead `json:"audit"`
-	Cluster      string    `json:"cluster"`
+	// Alarms Alarms of the node that answers; only for administrators of the platform
+	Alarms       *[]StatusAlarm `json:"alarms,omitempty"`
+	AppliedIndex int64          `json:"applied_index"`
+	Audit        []LogHead      `json:"audit"`
+	Cluster      string         `json:"cluster"`
 
 	// Devices Graphics cards of the node that answers; only for administrators of the platform
 	Devices *[]StatusDevice `json:"devices,omitempty"`
@@ -2638,6 +2640,18 @@ type Status struct {
 	Test     *TenantTest     `json:"test,omitempty"`
 	Version  string          `json:"version"`
 	Webhooks *WebhookBacklog `json:"webhooks,omitempty"`
+}
+
+// StatusAlarm defines model for StatusAlarm.
+type StatusAlarm struct {
+	// Alarm Its name in the log and the metrics, such as `certificate_expiring`
+	Alarm string `json:"alarm"`
+
+	// Detail What was measured
+	Detail string `json:"detail"`
+
+	// Next What to do
+	Next string `json:"next"`
 }
 
 // StatusDevice defines model for StatusDevice.

@@ -2769,6 +2769,10 @@ components:
           items: {$ref: "#/components/schemas/LogHead"}
         jobs: {$ref: "#/components/schemas/StatusJobs"}
         disk: {$ref: "#/components/schemas/StatusDisk"}
+        alarms:
+          type: array
+          description: Alarms of the node that answers; only for administrators of the platform
+          items: {$ref: "#/components/schemas/StatusAlarm"}
         devices:
           type: array
           description: Graphics cards of the node that answers; only for administrators of the platform
@@ -2780,6 +2784,13 @@ components:
         webhooks: {$ref: "#/components/schemas/WebhookBacklog"}
         retention: {$ref: "#/components/schemas/Retention"}
         test: {$ref: "#/components/schemas/TenantTest"}
+    StatusAlarm:
+      type: object
+      required: [alarm, detail, next]
+      properties:
+        alarm: {type: string, description: "Its name in the log and the metrics, such as `certificate_expiring`"}
+        detail: {type: string, description: What was measured}
+        next: {type: string, description: What to do}
     StatusDevice:
       type: object
       required: [device, waiting, pictures, batches, failures]

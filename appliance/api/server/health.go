@@ -131,12 +131,24 @@ func (s *server) GetStatus(w http.ResponseWriter, r *http.Request) {
 		free, total := s.Sources.Disk.Space()
 		size, _ := s.Sources.State.Size()
 		out.Disk.FreeBytes, out.Disk.TotalBytes, out.Disk.StateBytes = int64(free), int64(total), size
-		out.Devices = s.devices()
+		out.Alarms, out.Devices = s.alarms(), s.devices()
 		for _, f := range s.Sources.Forward.Status() {
 			out.Forwarding = append(out.Forwarding, api.Forwarding{Sink: f.Name, LagEvents: f.Lag, LagSeconds: f.LagSeconds, Alarm: f.Alarm, Error: some(f.LastError)})
 		}
 		return show(w, http.StatusOK, out)
 	})
+}
+
+// alarms of this node; nil where there is none.
+func (s *server) alarms() *[]api.StatusAlarm {
+	var all []api.StatusAlarm
+	for _, a := range s.Sources.Alarms() {
+		all = append(all, api.StatusAlarm{Alarm: string(a.Kind), Detail: a.Detail, Next: a.Kind.Next()})
+	}
+	if all == nil {
+		return nil
+	}
+	return &all
 }
 
 // devices beside the processor; nil where there is none.
