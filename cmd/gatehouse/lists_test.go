@@ -3,6 +3,7 @@ package main_test
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -54,4 +55,39 @@ func TestListsOfANode(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 	s.stop(t)
+}
+
+// Every node finds the same entries with the same scores: also one that was away at the
+// import, and when the node that took the list is gone.
+func TestNodesScreenAlike(t *testing.T) {
+	t.Parallel()
+	c := formThree(t, binary)
+	first, away := c.nodes[0], c.nodes[2]
+	first.enrol(t, "officer", "compliance")
+	away.stop(t)
+	file := filepath.Join(t.TempDir(), "watch.csv")
+	rows := "id,type,name\nw-1,person,Anna Maria Eriksson\nw-2,person,Анна Мария Эрикссон\nw-3,person,Anna Maria Ericsson\nw-4,person,Erika Mustermann\n"
+	if err := os.WriteFile(file, []byte(rows), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	does[api.ScreeningList](t, first, "officer", "lists", "import", file)
+	does[api.ScreeningList](t, first, "officer", "lists", "activate", "watch")
+	hits := func(s *served) []api.ScreeningHit {
+		t.Helper()
+		found, err := insist(t.Context(), func() (*api.Screening, error) {
+			return c.branch[s].Screen(t.Context(), "", api.ScreeningRequest{Name: "Eriksson, Anna Maria"})
+		})
+		if err != nil || found.Missing != nil || len(found.Hits) < 2 {
+			t.Fatalf("%s: %+v, %v", filepath.Base(s.Data), found, err)
+		}
+		return found.Hits
+	}
+	want := hits(first)
+	first.stop(t)
+	away.start(t)
+	for _, s := range c.nodes[1:] {
+		if got := hits(s); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s finds %+v, not %+v", filepath.Base(s.Data), got, want)
+		}
+	}
 }
