@@ -195,7 +195,7 @@ func (r *recovery) carryOut(approved []string, now time.Time) error {
 	err = cluster.Recover(r.raft, how)
 	if err == nil {
 		r.Kept = kept
-		return nil
+		return members.Lose(r.Lost)
 	}
 	if _, begun := os.Lstat(filepath.Join(kept, "raft")); begun != nil { // the node is as it was
 		return errors.Join(fmt.Errorf("%w: %w", ErrRecovery, err), os.RemoveAll(kept))

@@ -45,6 +45,9 @@ type membership struct {
 	// Moved members, as they have told this node themselves, or an operator while it
 	// was stopped: each until the cluster knows a newer address.
 	Moved map[string]Moved `json:"moved,omitempty"`
+	// Lost members, that a recovery has left behind: removed, whatever a state says that
+	// has not heard of it yet.
+	Lost []string `json:"lost,omitempty"`
 
 	trusted []*x509.Certificate // Authorities, read
 	// left: when this node saw that a member was removed; not known after a restart.
@@ -151,12 +154,12 @@ func (d *Directory) Set(index uint64, all []Known, authorities [][]byte) error {
 	if index < before.Index {
 		return nil
 	}
-	k := &membership{Format: directoryFormat, Index: index, Members: all, Authorities: authorities, Moved: map[string]Moved{}}
+	k := &membership{Format: directoryFormat, Index: index, Members: without(all, before.Lost), Authorities: authorities, Moved: map[string]Moved{}, Lost: before.Lost}
 	if err := k.read(); err != nil {
 		return err
 	}
 	k.left = maps.Clone(before.left)
-	for _, m := range all {
+	for _, m := range k.Members {
 		if moved, ok := before.Moved[m.Node]; ok && moved.From == m.Address {
 			k.Moved[m.Node] = moved
 		}
@@ -272,6 +275,25 @@ func (d *Directory) Rewind() error {
 	}
 	k.Index = 0
 	return d.write(&k)
+}
+
+// Lose members for good, without a farewell: one that lives after all is of another
+// history, and the two would exchange terms and members.
+func (d *Directory) Lose(nodes []string) error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	k := *d.now.Load()
+	k.Format, k.Members, k.Lost = directoryFormat, without(k.Members, nodes), slices.Concat(k.Lost, nodes)
+	return d.write(&k)
+}
+
+// without marks the lost ones among the members as removed.
+func without(members []Known, lost []string) []Known {
+	members = slices.Clone(members)
+	for i, m := range members {
+		members[i].Removed = m.Removed || slices.Contains(lost, m.Node)
+	}
+	return members
 }
 
 // news for who knows them as of an older entry; nil: there are none.

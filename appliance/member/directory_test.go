@@ -1,9 +1,12 @@
 package member_test
 
 import (
+	"encoding/hex"
+	"errors"
 	"testing"
 
 	"gatehouse/appliance/member"
+	"gatehouse/cluster/peer"
 )
 
 // An older entry's members do not come back, but after a recovery.
@@ -28,5 +31,29 @@ func TestRewind(t *testing.T) {
 	must(t, again.Set(50, two, nil))
 	if again.Name("nod_a") != "b" {
 		t.Error("the state does not count")
+	}
+}
+
+// A member that a recovery has left behind is not let in for a moment, whether the
+// survivor's state has its removal already, or gets it later.
+func TestLostIsNeverLetIn(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	d, err := member.OpenDirectory(dir, nil)
+	must(t, err)
+	var key [32]byte
+	all := []member.Known{{Node: "nod_a", Key: hex.EncodeToString(key[:])}, {Node: "nod_b", Key: hex.EncodeToString(key[:])}}
+	must(t, d.Set(10, all, nil))
+	must(t, d.Rewind())
+	must(t, d.Lose([]string{"nod_b"}))
+	d, err = member.OpenDirectory(dir, nil)
+	must(t, err)
+	for i, removed := range []bool{false, true} {
+		all[1].Removed = removed
+		must(t, d.Set(uint64(10+i), all, nil))
+		must(t, d.Admit("nod_a", key))
+		if err := d.Admit("nod_b", key); !errors.Is(err, peer.ErrUnknown) {
+			t.Errorf("removed in the state %v: %v", removed, err)
+		}
 	}
 }

@@ -97,7 +97,8 @@ func recovers(t *testing.T, s *served, from crash.Program) {
 	if _, err := os.Stat(filepath.Join(done.Kept, "state.db")); err != nil {
 		t.Error(err)
 	}
-	survivor := crash.Program{Binary: binary, Data: dir, Log: &s.log}
+	// Elsewhere than its original, for which the first node, alive after all, keeps asking.
+	survivor := crash.Program{Binary: binary, Data: dir, Log: &s.log, Flags: []string{"--peer", free(t)}}
 	n, err := survivor.Start(t.Context())
 	if err != nil {
 		t.Fatal(err)
