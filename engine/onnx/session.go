@@ -212,6 +212,7 @@ func (s *Session) here(ctx context.Context, shape []int64, data []float32, use f
 
 // run ends early when ctx does.
 func (s *Session) run(ctx context.Context, in ort.Value, out []ort.Value) error {
+	defer flushDenormals()()
 	if ctx.Done() == nil {
 		return s.s.Run([]ort.Value{in}, out)
 	}

@@ -3,6 +3,8 @@ package onnx_test
 import (
 	"context"
 	"errors"
+	"math"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -223,6 +225,28 @@ func TestWorkersBoundRuns(t *testing.T) {
 		wg.Wait()
 		if most != workers {
 			t.Errorf("%d runs at a time with %d workers", most, workers)
+		}
+	}
+}
+
+// A network computes without denormal floats, on whichever thread; Go goes on with them.
+func TestDenormals(t *testing.T) {
+	if runtime.GOARCH != "amd64" {
+		t.Skip("other processors lose no time over them")
+	}
+	s := session(t, open(t, 1), halves(t), "x", "double")
+	tiny := []float32{1e-40, 1, 1e-40, 1e-30}
+	for _, ctx := range []context.Context{context.Background(), t.Context()} {
+		if err := s.Run(ctx, four, tiny, func(out []onnx.Output) error {
+			if d := out[0].Data; math.Float32bits(d[0]) != 0 || d[1] != 2 || d[3] != 2e-30 {
+				t.Errorf("the network gives %v", d)
+			}
+			if math.Float32bits(tiny[0]+tiny[2]) == 0 {
+				t.Error("Go has lost them")
+			}
+			return nil
+		}); err != nil {
+			t.Fatal(err)
 		}
 	}
 }
