@@ -105,12 +105,23 @@ const workingSide = 2000
 
 // Decode reads a picture as the engine uses it, if it needs no foreign decoder.
 func Decode(ctx context.Context, data []byte) (*picture.Picture, error) {
-	return picture.Decode(ctx, data, limits(nil))
+	return picture.Decode(ctx, data, limits())
 }
 
-func limits(decoders foreign.Libraries) picture.Limits {
+func limits() picture.Limits {
 	l := picture.DefaultLimits()
-	l.LongSide, l.Decoders = workingSide, decoders
+	l.LongSide = workingSide
+	return l
+}
+
+// helping cores at most: an iPhone's picture has six rows of tiles, and each decoder costs
+// 10 ms to start.
+const helping = 5
+
+// limits of a picture that is decoded now, in a worker's place.
+func (e *Engine) limits() picture.Limits {
+	l := limits()
+	l.Decoders, l.Spare = e.decoders, min(e.runtime.Idle(), helping)
 	return l
 }
 
@@ -118,7 +129,7 @@ func limits(decoders foreign.Libraries) picture.Limits {
 // decoded at a time than there are workers, whatever the number of callers.
 func (e *Engine) Decode(ctx context.Context, data []byte) (p *picture.Picture, err error) {
 	err = e.runtime.Do(ctx, func() error {
-		if p, err = picture.Decode(ctx, data, limits(e.decoders)); err == nil {
+		if p, err = picture.Decode(ctx, data, e.limits()); err == nil {
 			err = genuine(p)
 		}
 		return err
@@ -129,7 +140,7 @@ func (e *Engine) Decode(ctx context.Context, data []byte) (p *picture.Picture, e
 // Pages reads the sides of a document, of which a scan may hold two.
 func (e *Engine) Pages(ctx context.Context, data []byte) (all []*picture.Picture, err error) {
 	err = e.runtime.Do(ctx, func() error {
-		if all, err = picture.Pages(ctx, data, limits(e.decoders)); err == nil {
+		if all, err = picture.Pages(ctx, data, e.limits()); err == nil {
 			err = genuine(all...)
 		}
 		return err
@@ -160,7 +171,7 @@ func (e *Engine) Specimen(ctx context.Context, data []byte) (o *specimen.Outcome
 // Show reads what Pages does for people to look at, who may see specimens too.
 func (e *Engine) Show(ctx context.Context, data []byte) (all []*picture.Picture, err error) {
 	err = e.runtime.Do(ctx, func() error {
-		all, err = picture.Pages(ctx, data, limits(e.decoders))
+		all, err = picture.Pages(ctx, data, e.limits())
 		return err
 	})
 	return all, err

@@ -145,7 +145,7 @@ func (r *Runtime) card() (least *card) {
 			least = c
 		}
 	}
-	if least != nil && r.both && least.waiting.Load() >= batchMost && r.workers.idle() {
+	if least != nil && r.both && least.waiting.Load() >= batchMost && r.workers.idle() > 0 {
 		return nil
 	}
 	return least

@@ -99,6 +99,9 @@ func (r *Runtime) Version() string { return ort.GetVersion() }
 // Workers is how much work keeps the processor and all devices busy.
 func (r *Runtime) Workers() int { return r.workers.count + len(r.cards)*cardWork }
 
+// Idle cores, which nothing uses at this moment.
+func (r *Runtime) Idle() int { return r.workers.idle() }
+
 // Do runs other heavy work in a worker's place, so that all of it together
 // keeps to the cores.
 func (r *Runtime) Do(ctx context.Context, work func() error) error {

@@ -123,9 +123,9 @@ func (w *workers) serve() {
 	}
 }
 
-// idle says whether a run would find a worker at once.
-func (w *workers) idle() bool {
+// idle workers, which a run would find at once.
+func (w *workers) idle() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.busy+w.between < w.count
+	return max(0, w.count-w.busy-w.between)
 }

@@ -33,6 +33,8 @@ type Limits struct {
 	// Decoders of the formats that package foreign reads; without them these are
 	// refused.
 	Decoders foreign.Libraries
+	// Spare cores that may decode tiles beside the caller's.
+	Spare int
 }
 
 // DefaultLimits take what phones and scanners save at their most: 16,384 × 12,288
@@ -62,7 +64,7 @@ func Decode(ctx context.Context, data []byte, lim Limits) (*Picture, error) {
 	if f == format.PDF {
 		return onePage(ctx, data, lim)
 	}
-	c := codecs(lim.Decoders)[f]
+	c := codecs(lim)[f]
 	head, err := c.head(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", f, err)
@@ -104,16 +106,16 @@ type codec struct {
 }
 
 // codecs of all formats.
-func codecs(open foreign.Libraries) map[format.Format]codec {
+func codecs(lim Limits) map[format.Format]codec {
 	return map[format.Format]codec{
 		format.JPEG: {jpegHead, decodeJPEG},
 		format.PNG:  {pngHead, inGo(png.Decode)},
 		format.WebP: {webpHead, inGo(webp.Decode)},
 		format.TIFF: {tiffHead, decodeTIFF},
 		format.BMP:  {bmpHead, decodeBMP},
-		format.HEIC: {heifHead, heifPixels(open)},
-		format.AVIF: {heifHead, heifPixels(open)},
-		format.JP2:  {jp2Head, jp2Pixels(open)},
+		format.HEIC: {heifHead, heifPixels(lim)},
+		format.AVIF: {heifHead, heifPixels(lim)},
+		format.JP2:  {jp2Head, jp2Pixels(lim.Decoders)},
 	}
 }
 

@@ -69,6 +69,28 @@ func TestForeignReduced(t *testing.T) {
 	}
 }
 
+// However many cores decode the rows of tiles, the pixels are the same, and so is a refusal.
+func TestTilesSideBySide(t *testing.T) {
+	data := file(t, "rows.heic")
+	for _, reduce := range []int{1, 2, 8} {
+		lim := picture.DefaultLimits()
+		lim.LongSide = 301 / reduce
+		want := mustDecode(t, data, lim)
+		for _, lim.Spare = range []int{1, 2, 4, 9} {
+			if p := mustDecode(t, data, lim); p.Height != want.Height || !bytes.Equal(p.Pix, want.Pix) {
+				t.Errorf("reduced by %d, with %d spare cores: another picture", reduce, lim.Spare)
+			}
+		}
+	}
+	damaged := bytes.Clone(data)
+	clear(damaged[len(damaged)-200:])
+	lim := picture.DefaultLimits()
+	lim.Spare = 4
+	if _, err := decode(damaged, lim); !isOne(err, picture.ErrTruncated, picture.ErrCorrupt) {
+		t.Errorf("its last tiles are damaged: %v", err)
+	}
+}
+
 // Whatever byte is wrong, the picture is to blame, and the next one is read.
 func TestForeignDamaged(t *testing.T) {
 	for _, s := range foreignSamples(t) {

@@ -216,8 +216,8 @@ func heifHead(data []byte) (head, error) {
 }
 
 // heifPixels reads by one of these libraries.
-func heifPixels(open foreign.Libraries) func(context.Context, []byte, head, int) (*Picture, error) {
-	return func(ctx context.Context, data []byte, _ head, reduce int) (*Picture, error) {
+func heifPixels(lim Limits) func(context.Context, []byte, head, int) (*Picture, error) {
+	return func(ctx context.Context, data []byte, of head, reduce int) (*Picture, error) {
 		h, err := readHEIF(data)
 		if err != nil {
 			return nil, err
@@ -228,7 +228,11 @@ func heifPixels(open foreign.Libraries) func(context.Context, []byte, head, int)
 		}
 		h.job.Reduce = int32(reduce)
 		p := &Picture{Width: (h.width + reduce - 1) / reduce, Height: (h.height + reduce - 1) / reduce, FullWidth: h.width, FullHeight: h.height}
-		if err := decodeForeign(ctx, open, h.codec, h.job, h.tiles, p); err != nil {
+		cores := 1 + lim.Spare
+		if lim.Memory > 0 { // each holds a tile
+			cores = min(cores, lim.Memory/max(1, of.held))
+		}
+		if err := decodeForeign(ctx, lim.Decoders, h.codec, h.job, h.tiles, p, cores); err != nil {
 			return nil, err
 		}
 		if wanted != reduce {

@@ -71,7 +71,7 @@ func jp2Pixels(open foreign.Libraries) func(context.Context, []byte, head, int) 
 		half := func(n int) int32 { return int32((n + 1<<skip - 1) >> skip) }
 		job := foreign.Job{Width: half(h.width), Height: half(h.height), TileWidth: half(h.width), TileHeight: half(h.height), Reduce: int32(reduce >> skip), Skip: int32(skip)}
 		p := &Picture{Width: (h.width + reduce - 1) / reduce, Height: (h.height + reduce - 1) / reduce, FullWidth: h.width, FullHeight: h.height}
-		if err := decodeForeign(ctx, open, foreign.JPEG2000, job, [][][]byte{{data}}, p); err != nil {
+		if err := decodeForeign(ctx, open, foreign.JPEG2000, job, [][][]byte{{data}}, p, 1); err != nil {
 			return nil, err
 		}
 		return p, nil

@@ -11,12 +11,12 @@ import (
 var errNoDecoder = fmt.Errorf("%w that can be read here: its decoder is missing", ErrUnsupported)
 
 // decodeForeign fills a picture of the job's size.
-func decodeForeign(ctx context.Context, open foreign.Libraries, c foreign.Codec, job foreign.Job, tiles [][][]byte, p *Picture) error {
+func decodeForeign(ctx context.Context, open foreign.Libraries, c foreign.Codec, job foreign.Job, tiles [][][]byte, p *Picture, cores int) error {
 	if open == nil {
 		return errNoDecoder
 	}
 	p.Pix = buffer(3 * p.Width * p.Height)
-	return foreignError(foreign.Decode(ctx, open, c, job, tiles, p.Pix))
+	return foreignError(foreign.Decode(ctx, open, c, job, tiles, p.Pix, cores))
 }
 
 // foreignError blames the picture as this package does.

@@ -76,15 +76,6 @@ type Job struct {
 	Matrix, FullRange     int32 // of the colours (ITU-T H.273); -1: as the stream says
 }
 
-// Decode reads a picture, its tiles row by row, each in the pieces that its codec
-// has, into pix: 8-bit RGB.
-func Decode(ctx context.Context, open Libraries, codec Codec, job Job, tiles [][][]byte, pix []byte) error {
-	return run(ctx, open, codec, job, tiles, func(r io.Reader) error {
-		_, err := io.ReadFull(r, pix)
-		return err
-	})
-}
-
 func run(ctx context.Context, open Libraries, codec Codec, job Job, tiles [][][]byte, read func(io.Reader) error) error {
 	// By this path the running program, whatever became of its file.
 	cmd := exec.CommandContext(ctx, "/proc/self/exe")

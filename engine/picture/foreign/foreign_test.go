@@ -69,7 +69,7 @@ func build(t *testing.T, source string) foreign.Libraries {
 
 func decode(ctx context.Context, l foreign.Libraries) error {
 	job := foreign.Job{Width: 8, Height: 8, TileWidth: 8, TileHeight: 8, Reduce: 1}
-	return foreign.Decode(ctx, l, foreign.JPEG2000, job, [][][]byte{{[]byte("picture")}}, make([]byte, 3*8*8))
+	return foreign.Decode(ctx, l, foreign.JPEG2000, job, [][][]byte{{[]byte("picture")}}, make([]byte, 3*8*8), 1)
 }
 
 func TestDecoderIsConfined(t *testing.T) {
