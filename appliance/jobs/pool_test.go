@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"gatehouse/appliance/jobs"
@@ -377,7 +378,9 @@ func TestTenantsInTurn(t *testing.T) {
 
 // A tenant with nothing at work does not wait for a crowd to end something, and several of
 // them are served in turn; there is one place more for them.
-func TestNothingAtWork(t *testing.T) {
+func TestNothingAtWork(t *testing.T) { synctest.Test(t, nothingAtWork) }
+
+func nothingAtWork(t *testing.T) {
 	b := start(t, 2, 10)
 	of := func(tenant string, n int) jobs.Job {
 		return jobs.Job{Tenant: tenant, Session: fmt.Sprintf("ses_%s%d", tenant, n), Batch: tenant == "bulk"}
@@ -402,6 +405,7 @@ func TestNothingAtWork(t *testing.T) {
 	}
 	for range 7 {
 		b.answer <- nil
+		synctest.Wait() // two that start at once would report in any order
 	}
 	last := jobs.Job{}
 	for range 4 {
