@@ -60,7 +60,8 @@ type Config struct {
 	Peer, PeerListen string
 	// Name of the node for people; empty: that of the start before.
 	Name string
-	// Queue of waiting verifications; 0: 32 for each worker, about 16 s of work.
+	// Queue of waiting verifications; 0: 32 for each worker, and fewer while it does not
+	// empty (jobs.Pool.Slow).
 	Queue int
 	// Stall is how long the disk may take for a write before the node, where it
 	// leads, hands over or ends; 0: 4 s.

@@ -238,7 +238,7 @@ func (n *Node) openServices() error {
 	if queue == 0 {
 		queue = 32 * workers
 	}
-	n.jobs, err = jobs.New(jobs.Config{Dir: filepath.Join(n.Data, "jobs"), Workers: workers, Limit: queue, CPU: processorTime,
+	n.jobs, err = jobs.New(jobs.Config{Dir: filepath.Join(n.Data, "jobs"), Workers: workers, Limit: queue, Prompt: n.Queue == 0, CPU: processorTime,
 		Run: func(ctx context.Context, j jobs.Job) error {
 			return n.sessions.Work(onnx.Claim{Who: j.Tenant, Later: j.Batch, Reserved: j.Reserved}.Context(ctx), j)
 		},

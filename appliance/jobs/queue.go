@@ -1,5 +1,7 @@
 package jobs
 
+import "time"
+
 // queue of jobs, a line for each tenant. Next is whose tenant has the fewest at work, and of
 // these who was served the longest ago: a crowd of one tenant's costs the others no more than
 // a worker's next job.
@@ -7,7 +9,8 @@ type queue struct {
 	lines    map[string][]Job
 	waiting  int
 	reserved map[string]int
-	held     int // places that are reserved
+	held     int       // places that are reserved
+	since    time.Time // when it was empty last
 }
 
 func newQueue() *queue { return &queue{lines: map[string][]Job{}, reserved: map[string]int{}} }
@@ -21,7 +24,9 @@ func (q *queue) add(j Job, front bool) {
 		line = append(line, j)
 	}
 	q.lines[j.Tenant] = line
-	q.waiting++
+	if q.waiting++; q.waiting == 1 {
+		q.since = time.Now()
+	}
 }
 
 // next tenant; false where nobody waits. Who has fewer of the workers than are reserved for

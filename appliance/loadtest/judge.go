@@ -26,6 +26,8 @@ const (
 	// again is how soon a cluster is normal after it was overloaded, in seconds (our
 	// promise).
 	again = 5.0
+	// budget is how soon a verification is decided, in seconds, also under overload (our promise).
+	budget = 3.0
 	// few verifications have no p99 that would come again: of fifty it is the slowest.
 	few = 50
 	// slower by half is more than two equal parts of a test differ by.
@@ -71,7 +73,8 @@ func (r *Result) judge(all *tally) {
 }
 
 // judgeTimes compares two parts of what was accepted under the same load. Where that is too
-// much, the queue fills first: it is bounded, so that from then on none waits longer.
+// much, the queue fills first: it is bounded, so that from then on none waits longer, and 95 %
+// of all are decided within the budget.
 func (r *Result) judgeTimes(all *tally, over int) {
 	const what = "accepted work keeps its time"
 	if r.Profile == Ramp || len(r.Phases) == 0 {
@@ -93,7 +96,11 @@ func (r *Result) judgeTimes(all *tally, over int) {
 	if after > slower*before {
 		v = Broken
 	}
-	r.find(what, v, "p99 was %.1f s, and later, under the same load, %.1f s.", before/1000, after/1000)
+	p95 := quantiles(all.decided(all.between(p.from, p.end)), took)(95) / 1000
+	if over >= 0 && p95 > budget {
+		v = Broken
+	}
+	r.find(what, v, "p95 was %.1f s (promised: %.0f s); p99 was %.1f s, and later, under the same load, %.1f s.", p95, budget, before/1000, after/1000)
 }
 
 // judgeMemory compares the last quarter of the test with the second one: by then all
@@ -128,28 +135,27 @@ func median(v []float64) float64 {
 	return v[len(v)/2]
 }
 
-// judgeRecovery looks when the last one was refused of those that were due after the overload.
+// judgeRecovery looks when the last one was refused or late of those that were due after the
+// overload.
 func (r *Result) judgeRecovery(all *tally, over int) {
 	const what = "normal again within 5 s"
 	if over+1 >= len(r.Phases) || r.Phases[over+1].end-r.Phases[over+1].from <= again {
 		r.find(what, Unknown, "the test ended before.")
 		return
 	}
-	p, last, waited := r.Phases[over+1], 0.0, float32(0)
+	p, last := r.Phases[over+1], 0.0
+	late := max(budget, slower*r.Phases[0].P99/1000) // a slow cluster is normal at its own pace
 	for _, x := range all.between(p.from, p.end) {
-		if x.kind != 0 {
+		if x.kind != 0 || float64(x.took) > late {
 			last = float64(x.due) - p.from
-		} else {
-			waited = max(waited, x.took)
 		}
 	}
-	v := Kept
-	if last > again {
-		v = Broken
+	switch {
+	case last == 0:
+		r.find(what, Kept, "after the overload everything was accepted, and decided within %.0f s.", late)
+	case last <= again:
+		r.find(what, Kept, "none was refused or took over %.0f s later than %.1f s after the overload.", late, last)
+	default:
+		r.find(what, Broken, "one was refused or took over %.0f s as late as %.1f s after the overload.", late, last)
 	}
-	if last == 0 {
-		r.find(what, v, "after the overload everything was accepted; the longest wait behind what had been accepted before was %.1f s.", waited)
-		return
-	}
-	r.find(what, v, "the last one was refused %.1f s after the overload.", last)
 }

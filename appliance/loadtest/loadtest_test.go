@@ -118,7 +118,7 @@ func TestSlowServerIsNotFlattered(t *testing.T) {
 
 func TestSaturationIsJudged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		good := test(t, &cluster{workers: 2, queue: 20}, Saturation, 240, 10*time.Minute)
+		good := test(t, &cluster{workers: 2, queue: 3}, Saturation, 240, 10*time.Minute)
 		if !good.Passed() || good.Refused < 500 || len(good.Findings) != 4 {
 			t.Errorf("a good cluster: %+v", good.Findings)
 		}
@@ -126,6 +126,10 @@ func TestSaturationIsJudged(t *testing.T) {
 			if f.Verdict != Kept {
 				t.Errorf("a good cluster: %+v", f)
 			}
+		}
+		long := test(t, &cluster{workers: 2, queue: 100}, Saturation, 240, 10*time.Minute)
+		if long.verdict("accepted work keeps its time") != Broken || long.verdict("normal again within 5 s") != Broken {
+			t.Errorf("one that lets all wait for a minute: %+v", long.Findings)
 		}
 		leaks := test(t, &cluster{workers: 2, queue: 20, leaking: true}, Saturation, 240, 10*time.Minute)
 		if leaks.verdict("memory is flat") != Broken || leaks.Passed() {
@@ -140,7 +144,7 @@ func TestSaturationIsJudged(t *testing.T) {
 
 func TestSpikes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := test(t, &cluster{workers: 2, queue: 20}, Spike, 20, 10*time.Minute)
+		r := test(t, &cluster{workers: 2, queue: 3}, Spike, 20, 10*time.Minute)
 		var due []int
 		for _, p := range r.Phases {
 			due = append(due, int(math.Round(p.Due)))

@@ -18,6 +18,16 @@ import (
 // Submit hands a session to the workers; it answers when the submission is
 // agreed on.
 func (s *Service) Submit(ctx context.Context, c access.Caller, session string, idem *act.Idempotency) error {
+	return s.submit(ctx, c, session, idem, false)
+}
+
+// SubmitAdmitted submits a session for which Room has just found room: it is not turned away
+// for the wait, now that its pictures have come.
+func (s *Service) SubmitAdmitted(ctx context.Context, c access.Caller, session string) error {
+	return s.submit(ctx, c, session, nil, true)
+}
+
+func (s *Service) submit(ctx context.Context, c access.Caller, session string, idem *act.Idempotency, admitted bool) error {
 	row, err := s.session(c.Tenant, session)
 	if err != nil {
 		return err
@@ -29,6 +39,9 @@ func (s *Service) Submit(ctx context.Context, c access.Caller, session string, i
 		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).In(again[0].Slot)
 	}
 	batch := behind(c.Test, row.Batch)
+	if !admitted && s.slow(c, row.Batch) {
+		return s.overloaded(batch)
+	}
 	release, err := s.Jobs.Reserve(c.Tenant, batch)
 	if err != nil {
 		return s.overloaded(batch)
@@ -97,8 +110,14 @@ func (s *Service) Room(c access.Caller, batch bool) error {
 	if err := s.within(c.Tenant); err != nil {
 		return err
 	}
-	if batch = behind(c.Test, batch); s.Jobs.Full(c.Tenant, batch) {
-		return s.overloaded(batch)
+	if line := behind(c.Test, batch); s.Jobs.Full(c.Tenant, line) || s.slow(c, batch) {
+		return s.overloaded(line)
 	}
 	return nil
+}
+
+// slow says whether somebody would wait too long for this session. Nobody waits for one of a
+// batch, and callers of the first release count on a long queue.
+func (s *Service) slow(c access.Caller, batch bool) bool {
+	return !batch && !c.First && s.Jobs.Slow(c.Tenant, behind(c.Test, batch))
 }

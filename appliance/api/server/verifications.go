@@ -49,7 +49,7 @@ func (s *server) Verify(w http.ResponseWriter, r *http.Request, params api.Verif
 		if repeated {
 			err = s.resume(r, c, id)
 		} else {
-			err = s.Sessions.Submit(r.Context(), c, id, nil)
+			err = s.Sessions.SubmitAdmitted(r.Context(), c, id)
 		}
 		// All pictures have come: one was refused on arrival, and the answer says so.
 		if err != nil && !errors.Is(err, problem.New(problem.EvidenceMissing, "")) {

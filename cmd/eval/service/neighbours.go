@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -122,6 +123,9 @@ func (b *bench) crowd(ctx context.Context, window time.Duration, other *client.C
 		for time.Now().Before(ends) {
 			start := time.Now()
 			x, err := b.verifyBy(ctx, c)
+			if p := (*client.Problem)(nil); !counts && errors.As(err, &p) && p.Status == http.StatusTooManyRequests {
+				continue // the neighbour has more than its share
+			}
 			if err == nil && counts { // the neighbour may wait longer than the contract lets it
 				err = decided(x)
 			}
