@@ -24,7 +24,7 @@ var rooms = map[string][]string{
 	"cmd/release":       {"", "installer"},      // makes the bundles that servers take
 	"cmd/generate":      {"appliance", "store"}, // writes code and pages from the descriptions
 	"cmd/eval":          {"", "appliance", "engine", "cluster", "store", "ui/chromium"},
-	"cmd/chaos":         {"appliance", "installer", "store/disk/killpoint"}, // kills the real binary
+	"cmd/chaos":         {"appliance", "installer", "store/disk/killpoint", "store/earlier"}, // kills the real binary
 	"engine/enginetest": {"engine"},
 	// Starts a node for tests.
 	"appliance/appliancetest": {"appliance", "engine", "store"},
@@ -68,7 +68,7 @@ func within(path, room string) bool {
 	return path == room || strings.HasPrefix(path, room+"/")
 }
 
-// testOnly packages are imported by tests and by each other.
+// testOnly packages are imported by tests, by each other, and by a room that names them.
 func testOnly(path string) bool {
 	return path == "engine/enginetest" || path == "appliance/appliancetest" || path == "store/earlier"
 }
@@ -98,7 +98,7 @@ func TestImports(t *testing.T) {
 				continue
 			}
 			for _, allowed := range rooms[room] {
-				if within(to, allowed) && (!testOnly(to) || testOnly(path)) {
+				if within(to, allowed) && (!testOnly(to) || testOnly(path) || allowed == to) {
 					continue imports
 				}
 			}

@@ -14,21 +14,18 @@ import (
 
 	"gatehouse/cmd/chaos/trio"
 	"gatehouse/installer"
+	"gatehouse/store/earlier"
 )
-
-// released is the commit of the release before (store/earlier has the same for tests).
-const released = "5f62412"
 
 // upgrade takes three nodes from the release before to this one and back, by the commands
 // that an operator runs, and measures how long no write was answered.
 func (s *settings) upgrade(ctx context.Context, f *figures) error {
 	tell := func(format string, args ...any) { fmt.Printf("upgrade: "+format+"\n", args...) }
 	tell("building the release before")
-	before := filepath.Join(s.dir, "before")
-	if err := buildReleased(ctx, before); err != nil {
+	before, err := buildReleased(ctx, filepath.Join(s.dir, "before"))
+	if err != nil {
 		return err
 	}
-	before = filepath.Join(before, "gatehouse")
 	servers := map[string]*installed{}
 	c, err := trio.Form(ctx, trio.Config{Binary: before, Dir: s.dir, Nodes: 3, Tell: tell, Host: func(name string) (trio.Host, error) {
 		h := &installed{Host: trio.Loopback(s.dir, name), layout: installer.Layout{Root: filepath.Join(s.dir, name+".root")}}
@@ -83,15 +80,12 @@ func (s *settings) upgrade(ctx context.Context, f *figures) error {
 }
 
 // buildReleased makes the program of the release before, in the root of the repository.
-func buildReleased(ctx context.Context, dir string) error {
-	if err := os.MkdirAll(filepath.Join(dir, "build"), 0o755); err != nil {
-		return err
+func buildReleased(ctx context.Context, dir string) (program string, err error) {
+	const script = `mkdir -p "$2" && git archive "$1" | tar -x -C "$2"`
+	if out, err := exec.CommandContext(ctx, "sh", "-c", script, "sh", earlier.Version3, dir).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("the sources of %s: %w: %s", earlier.Version3, err, out)
 	}
-	const script = `git archive "$1" | tar -x -C "$2" && cp -al build/assets "$2/build/" && cd "$2" && go build -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse`
-	if out, err := exec.CommandContext(ctx, "sh", "-c", script, "sh", released, dir).CombinedOutput(); err != nil {
-		return fmt.Errorf("building %s: %w: %s", released, err, out)
-	}
-	return nil
+	return earlier.Build(ctx, dir, filepath.Join("build", "assets"))
 }
 
 // away is the longest time without an answer since an instant.

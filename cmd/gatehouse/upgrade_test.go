@@ -24,27 +24,9 @@ func release(t *testing.T, commit string) string {
 	t.Helper()
 	dir := onDisk(t)
 	earlier.Source(t, commit, dir)
-	to := filepath.Join(dir, "build", "assets")
-	if err := os.MkdirAll(to, 0o755); err != nil {
-		t.Fatal(err)
-	}
-	files, err := filepath.Glob(assets + "*")
+	program, err := earlier.Build(t.Context(), dir, assets)
 	if err != nil {
 		t.Fatal(err)
-	}
-	for _, f := range files {
-		if i, err := os.Stat(f); err != nil || !i.Mode().IsRegular() {
-			continue
-		}
-		if err := os.Link(f, filepath.Join(to, filepath.Base(f))); err != nil {
-			t.Fatal(err)
-		}
-	}
-	program := filepath.Join(dir, "gatehouse")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", program, "./cmd/gatehouse")
-	build.Dir = dir
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	return program
 }

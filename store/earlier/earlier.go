@@ -1,9 +1,12 @@
-// Package earlier has the sources of earlier releases, for tests that run them.
+// Package earlier has the sources and programs of earlier releases, for tests that run them.
 package earlier
 
 import (
 	"bytes"
+	"context"
+	"fmt"
 	"os/exec"
+	"path/filepath"
 	"testing"
 )
 
@@ -29,4 +32,20 @@ func Source(t testing.TB, commit, dir string, paths ...string) {
 	if out, err := untar.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+}
+
+// Build the program of the sources in dir, with its own models. Its other assets are today's,
+// in the folder assets: the inference library that it pinned reports to its maker.
+func Build(ctx context.Context, dir, assets string) (program string, err error) {
+	if assets, err = filepath.Abs(assets); err != nil {
+		return "", err
+	}
+	const script = `go run ./cmd/assets --out build/own && cp -al "$1" build/assets && mv build/own/default.pack build/assets/ &&
+		go build -trimpath -ldflags="-s -w" -o gatehouse ./cmd/gatehouse`
+	build := exec.CommandContext(ctx, "sh", "-c", script, "sh", assets)
+	build.Dir = dir
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("building an earlier release: %w: %s", err, out)
+	}
+	return filepath.Join(dir, "gatehouse"), nil
 }
