@@ -21,7 +21,7 @@ LONGEST     := ./cmd/gatehouse ./appliance
 # Three nodes go from release to release: these build other ones, which takes
 # minutes, and have hardly ever failed. 'make chaos' runs them.
 RELEASES    := ^(TestMixedReleases|TestEverythingBesideTheRelease|TestUpgradeFromVersion1|TestUpgradeFromTheRelease|TestStagingIsCutOff)$$
-SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/foreign/*.[ch]) \
+SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/foreign/*.[ch] engine/document/*.[ch]) \
                appliance/api/openapi.yaml appliance/api/api.html $(wildcard appliance/decide/*.json) appliance/api/released/openapi.json $(wildcard appliance/decide/customer/*.json) appliance/report/report.html appliance/report/style.css appliance/loadtest/page.html go.mod go.sum
 
 # Tested with the race detector: all but what starts no goroutine of its own and is

@@ -79,18 +79,17 @@ func (e emission) decode(grammar []mrz.Set) (d decoded, ok bool) {
 	if steps < n {
 		return d, false
 	}
-	type row [symbols]float64
-	chars, next := make([]row, n), make([]row, n)
+	chars, next := make([][symbols]float64, n), make([][symbols]float64, n)
 	blanks := make([]float64, n)
 	for k := range n {
 		blanks[k] = impossible
 		for c := range symbols {
-			chars[k][c] = impossible
+			chars[k][c], next[k][c] = impossible, impossible
 		}
 	}
 	fromChar := make([][symbols]int8, steps*n) // how (t, k, c) was reached
 	fromBlank := make([]int8, steps*n)         // how the blank of (t, k) was reached: 0 from itself
-	top := make([]int, n)
+	top, second := make([]int, n), make([]int, n)
 	start := 0.0
 	logs := make(map[mrz.Set]*[symbols]float64) // of the step's characters, by set
 	for _, set := range grammar {
@@ -103,53 +102,37 @@ func (e emission) decode(grammar []mrz.Set) (d decoded, ok bool) {
 			}
 		}
 		blankLog := math.Log(max(float64(e[t][0]), probabilityFloor))
-		for k := range n {
-			top[k] = 0
-			for c := 1; c < symbols; c++ {
-				if chars[k][c] > chars[k][top[k]] {
-					top[k] = c
-				}
-			}
+		// Other positions cannot be reached yet, or leave too few steps for the rest.
+		first, end := max(0, n-steps+t), min(n, t+1)
+		for k := max(0, first-1); k < end; k++ {
+			top[k], second[k] = leading(&chars[k])
 		}
-		for k := range n {
-			enter, prevTop, prevBest, second, secondAt := start, -1, 0.0, 0.0, 0
+		for k := first; k < end; k++ {
+			// Any character follows the blank or the best before; that one repeats itself at a price.
+			other, repeated, again := way{start, blank}, way{}, -1
 			if k > 0 {
-				enter = blanks[k-1]
-				prevTop = top[k-1]
-				prevBest = chars[k-1][prevTop]
-				second = impossible
-				for c, v := range chars[k-1] {
-					if c != prevTop && v > second {
-						second, secondAt = v, c
-					}
-				}
+				before, enter := &chars[k-1], way{blanks[k-1], blank}
+				again = top[k-1]
+				other = enter.or(before[again], again)
+				repeated = enter.or(before[again]+repeatPenalty, again).or(before[second[k-1]], second[k-1])
 			}
-			lp := logs[grammar[k]]
+			set, lp, now, then, from := grammar[k], logs[grammar[k]], &chars[k], &next[k], &fromChar[t*n+k]
 			for c := range symbols {
-				if !grammar[k].Has(c) {
-					next[k][c] = impossible
+				if !set.Has(c) {
+					then[c] = impossible
 					continue
 				}
-				best, from := enter, blank
-				if k > 0 {
-					v, at := prevBest, prevTop
-					if c == prevTop {
-						if v = prevBest + repeatPenalty; second > v {
-							v, at = second, secondAt
-						}
-					}
-					if v > best {
-						best, from = v, int8(1+at)
-					}
+				w := other
+				if c == again {
+					w = repeated
 				}
-				if chars[k][c] >= best {
-					best, from = chars[k][c], stay
+				if now[c] >= w.score {
+					w = way{now[c], stay}
 				}
-				next[k][c] = best + lp[c]
-				fromChar[t*n+k][c] = from
+				then[c], from[c] = w.score+lp[c], w.from
 			}
 		}
-		for k := range n {
+		for k := first; k < end; k++ {
 			if v := chars[k][top[k]]; v > blanks[k] {
 				blanks[k] = v
 				fromBlank[t*n+k] = int8(1 + top[k])
@@ -160,6 +143,35 @@ func (e emission) decode(grammar []mrz.Set) (d decoded, ok bool) {
 		chars, next = next, chars
 	}
 	return e.trace(grammar, chars[n-1][:], blanks[n-1], fromChar, fromBlank)
+}
+
+// way into a state of the path.
+type way struct {
+	score float64
+	from  int8
+}
+
+// or the way from a character, where that is better.
+func (w way) or(score float64, c int) way {
+	if score > w.score {
+		return way{score, int8(1 + c)}
+	}
+	return w
+}
+
+// leading gives the characters with the two best scores.
+func leading(scores *[mrz.Symbols]float64) (first, second int) {
+	best, next := math.Inf(-1), math.Inf(-1)
+	for c, v := range scores {
+		switch {
+		case v <= next:
+		case v > best:
+			first, best, second, next = c, v, first, best
+		default:
+			second, next = c, v
+		}
+	}
+	return first, second
 }
 
 // trace walks the best path back and gathers what each position saw.

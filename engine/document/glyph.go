@@ -20,10 +20,7 @@ var ocrb []byte
 
 // A cell is the room of one character: a pitch wide and cellRatio high, with the
 // character in its middle.
-const (
-	cellRatio    = 1.5
-	cellW, cellH = 14, 21 // samples
-)
+const cellRatio = 1.5
 
 // cell is one character's place in a picture, in grey; as a glyph, ink with mean
 // 0 and length 1.
@@ -109,15 +106,10 @@ const flat = 2
 // like is the correlation of a cell with a glyph, -1 to 1; 0 for a cell without
 // ink.
 func (c *cell) like(g *cell) float64 {
-	var sum, squares, dot float32
-	for i, v := range c {
-		sum += v
-		squares += v * v
-		dot -= v * g[i] // ink is dark
-	}
+	sum, squares, dot := c.moments(g)
 	variance := squares - sum*sum/float32(len(c))
 	if variance <= flat*flat*float32(len(c)) {
 		return 0
 	}
-	return float64(dot / float32(math.Sqrt(float64(variance))))
+	return float64(-dot / float32(math.Sqrt(float64(variance)))) // ink is dark
 }

@@ -18,13 +18,6 @@ type strip struct {
 // photograph has, and enough for the samples of a cell.
 const stripPitch = 16
 
-// between is a place between two neighbours of n pixels, as near as there are any.
-func between(v float64, n int) (first int, share float32) {
-	v = min(max(v, 0), float64(n)-1.001)
-	first = int(v)
-	return first, float32(v - float64(first))
-}
-
 // grid says where the n cells of a line lie in its strip. Characters of a zone
 // have a fixed pitch (Doc 9303-3, 4.4); perspective and a curved page bend it.
 type grid struct {
@@ -54,20 +47,7 @@ func (s *strip) sample(g *grid, k int, dx, dy float64, out *cell) {
 	w, h := (g.column(to)-x)/cellW, (g.height[0]+(g.height[1]-g.height[0])*from)/cellH
 	x += g.pitch()*dx + w/2 - 0.5
 	y += g.pitch()*dy + h/2 - 0.5
-	var left [cellW]int
-	var right [cellW]float32
-	for i := range left {
-		left[i], right[i] = between(x+float64(i)*w, s.w)
-	}
-	for j := range cellH {
-		top, down := between(y+float64(j)*h, s.h)
-		above, below := s.px[top*s.w:][:s.w], s.px[(top+1)*s.w:][:s.w]
-		row := out[j*cellW:][:cellW]
-		for i, l := range left {
-			f := right[i]
-			row[i] = (above[l]+(above[l+1]-above[l])*f)*(1-down) + (below[l]+(below[l+1]-below[l])*f)*down
-		}
-	}
+	s.cell(out, x, y, w, h)
 }
 
 // likeness is how well a text fits the grid: the mean correlation, -1 to 1. What

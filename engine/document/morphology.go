@@ -1,7 +1,5 @@
 package document
 
-import "encoding/binary"
-
 // plane is a grey picture, 8 bits.
 type plane struct {
 	w, h int
@@ -57,40 +55,6 @@ func (p plane) erode(w, h int) plane  { return p.extreme(w, h, 255, minOf) }
 
 func (p plane) closed(w, h int) plane { return p.dilate(w, h).erode(w, h) }
 func (p plane) opened(w, h int) plane { return p.erode(w, h).dilate(w, h) }
-
-// maxOf and minOf take eight pixels at a time.
-func maxOf(dst, a, b []byte) {
-	a, b = a[:len(dst)], b[:len(dst)]
-	i := 0
-	for ; i+8 <= len(dst); i += 8 {
-		x, y := binary.LittleEndian.Uint64(a[i:]), binary.LittleEndian.Uint64(b[i:])
-		binary.LittleEndian.PutUint64(dst[i:], y^(x^y)&atLeast(x, y))
-	}
-	for ; i < len(dst); i++ {
-		dst[i] = max(a[i], b[i])
-	}
-}
-
-func minOf(dst, a, b []byte) {
-	a, b = a[:len(dst)], b[:len(dst)]
-	i := 0
-	for ; i+8 <= len(dst); i += 8 {
-		x, y := binary.LittleEndian.Uint64(a[i:]), binary.LittleEndian.Uint64(b[i:])
-		binary.LittleEndian.PutUint64(dst[i:], x^(x^y)&atLeast(x, y))
-	}
-	for ; i < len(dst); i++ {
-		dst[i] = min(a[i], b[i])
-	}
-}
-
-// atLeast is 255 in each byte of x that is not below that of y. The lower seven bits
-// are compared by a difference that borrows from no neighbour, then the highest.
-func atLeast(x, y uint64) uint64 {
-	const high = 0x8080808080808080
-	lower := (x | high) - (y &^ high)
-	top := (x&^y | ^(x^y)&lower) & high
-	return top | (top - top>>7)
-}
 
 // extreme works along rows, then columns, with windows that double: the extreme
 // of n pixels is that of two overlapping windows of the largest power of two.

@@ -94,19 +94,34 @@ void gh_sample(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t wid
   }
 }
 
-void gh_narrow(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t width, int32_t height,
-               const gh_tap *taps, int32_t each) {
-  const bitmap p = {pix, width, height};
-  const int64_t first = (int64_t)y * width;
-  for (int i = 0; i < n; i++) {
-    rgb sum = {0};
-    for (int k = 0; k < each; k++, taps++)
-      sum += taps->weight * pixel(&p, first + taps->at);
-    put(row + 3 * i, sum);
+static inline __attribute__((always_inline)) void flatten(float *restrict line, int32_t n, const uint8_t *restrict pix, int64_t stride, const gh_tap *taps, int32_t each) {
+  memset(line, 0, n * sizeof *line);
+  for (const gh_tap *t = taps; t < taps + each; t++) {
+    const uint8_t *from = pix + t->at * stride;
+    const float weight = t->weight;
+    if (weight != 0)
+      for (int i = 0; i < n; i++)
+        line[i] += weight * from[i];
   }
 }
 
-void gh_add(float *sum, const float *values, int32_t n, float weight) {
-  for (int i = 0; i < n; i++)
-    sum[i] += weight * values[i];
+// The same values, eight at a time.
+__attribute__((target("avx2"))) static void flatten8(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each) {
+  flatten(line, n, pix, stride, taps, each);
+}
+
+void gh_flatten(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each, bool avx2) {
+  if (avx2)
+    flatten8(line, n, pix, stride, taps, each);
+  else
+    flatten(line, n, pix, stride, taps, each);
+}
+
+void gh_narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each) {
+  for (int i = 0; i < n; i++) {
+    rgb sum = {0};
+    for (int k = 0; k < each; k++, taps++)
+      sum += taps->weight * _mm_loadu_ps(line + 3 * taps->at);
+    put(row + 3 * i, sum);
+  }
 }

@@ -1,3 +1,4 @@
+#include <stdbool.h>
 #include <stdint.h>
 
 // Pictures are RGB, rows from the top, tightly packed; rows that are computed have
@@ -17,9 +18,9 @@ typedef struct {
   float weight;
 } gh_tap;
 
-// gh_narrow computes a row from row y of the picture, each pixel from so many taps.
-void gh_narrow(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t width, int32_t height,
-               const gh_tap *taps, int32_t each);
+// gh_flatten makes a line of n values from so many rows, which lie stride apart.
+void gh_flatten(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each, bool avx2);
 
-// gh_add adds weight times each of n values.
-void gh_add(float *sum, const float *values, int32_t n, float weight);
+// gh_narrow computes a row from a line, each pixel from so many taps. It reads one value
+// beyond the line's last pixel.
+void gh_narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each);

@@ -3,7 +3,11 @@ package picture
 // #include "sample.h"
 import "C"
 
-import "math"
+import (
+	"math"
+
+	"golang.org/x/sys/cpu"
+)
 
 // taps gives the columns or rows that each of n destination pixels is made of, with
 // their shares, so many for each: exact area shares where the axis shrinks
@@ -46,33 +50,31 @@ func taps(n, size int, scale, offset float64, mode Mode) (all []C.gh_tap, each i
 	return all, each
 }
 
-// shrinkRows is rows for an upright transform that shrinks: every source pixel
-// is read once, horizontally then vertically.
+// shrinkRows is rows for an upright transform that shrinks: down first, where whole rows are
+// added with vectors, then across.
 func (p *Picture) shrinkRows(width, height int, m Transform, mode Mode, emit func(y int, row []float32)) {
 	columns, across := taps(width, p.Width, m[0], m[2], mode)
 	rows, down := taps(height, p.Height, m[4], m[5], mode)
-	// A ring of the last two narrowed rows: neighbours share their border row.
-	var cache [2]struct {
-		at  C.int32_t
-		row []float32
-	}
-	for i := range cache {
-		cache[i].at, cache[i].row = -1, make([]float32, 3*width)
-	}
-	row := make([]float32, 3*width)
+	first, n := span(columns)
+	line, row := make([]float32, 3*n+1), make([]float32, 3*width)
 	for y := range height {
-		clear(row)
-		for _, t := range rows[y*down:][:down] {
-			if t.weight == 0 {
-				continue
-			}
-			c := &cache[t.at&1]
-			if c.at != t.at {
-				c.at = t.at
-				C.gh_narrow((*C.float)(&c.row[0]), C.int32_t(width), t.at, (*C.uint8_t)(&p.Pix[0]), C.int32_t(p.Width), C.int32_t(p.Height), &columns[0], C.int32_t(across))
-			}
-			C.gh_add((*C.float)(&row[0]), (*C.float)(&c.row[0]), C.int32_t(3*width), t.weight)
-		}
+		C.gh_flatten((*C.float)(&line[0]), 3*n, (*C.uint8_t)(&p.Pix[3*first]), C.int64_t(3*p.Width), &rows[y*down], C.int32_t(down), C.bool(cpu.X86.HasAVX2))
+		C.gh_narrow((*C.float)(&row[0]), C.int32_t(width), (*C.float)(&line[0]), &columns[0], C.int32_t(across))
 		emit(y, row)
 	}
+}
+
+// span gives the columns that taps read, one at least, and has them count from the first.
+func span(taps []C.gh_tap) (first, n C.int32_t) {
+	first, last := C.int32_t(math.MaxInt32), C.int32_t(0)
+	for _, t := range taps {
+		if t.weight != 0 {
+			first, last = min(first, t.at), max(last, t.at)
+		}
+	}
+	first = min(first, last)
+	for i, t := range taps {
+		taps[i].at = max(t.at-first, 0)
+	}
+	return first, last - first + 1
 }
