@@ -159,28 +159,6 @@ func (p *Pool) Full(tenant string, batch bool) bool {
 	return p.waiting[class(batch)].full(tenant, p.c.Limit)
 }
 
-// Slow says whether a tenant's job would wait longer than a person should, in a queue that
-// does not empty. As in CoDel (RFC 8289), a burst may fill the queue; where more keeps coming
-// than is done, a long queue gets nothing done sooner, and everybody waits.
-func (p *Pool) Slow(tenant string, batch bool) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	q := p.waiting[class(batch)]
-	if !p.c.Prompt || p.paused || q.waiting == 0 || time.Since(q.since) < burst {
-		return false
-	}
-	workers := p.c.Workers
-	return q.full(tenant, max(workers, int(time.Duration(workers)*longestWait/max(p.service, time.Millisecond))))
-}
-
-const (
-	// longestWait is half of the 3 s in which a verification is to be decided.
-	longestWait = 1500 * time.Millisecond
-	// burst is how long a queue may take to empty: at twice the load that a node carries, the
-	// last one who is let in waits as long.
-	burst = 3 * time.Second
-)
-
 // attempt names a job for all time.
 type attempt struct {
 	session string

@@ -11,6 +11,7 @@ type queue struct {
 	reserved map[string]int
 	held     int       // places that are reserved
 	since    time.Time // when it was empty last
+	again    time.Time // when the last one who was turned away is to come again
 }
 
 func newQueue() *queue { return &queue{lines: map[string][]Job{}, reserved: map[string]int{}} }

@@ -30,7 +30,8 @@ func TestLastingOverload(t *testing.T) {
 		sent := 0
 		send := func(n int, every time.Duration) (refused int) {
 			for range n {
-				if sent++; p.Slow("", false) {
+				sent++
+				if _, slow := p.Slow("", false); slow {
 					refused++
 				} else {
 					mu.Lock()
@@ -56,10 +57,14 @@ func TestLastingOverload(t *testing.T) {
 			t.Errorf("in a minute %d were done, after up to %v", done, longest)
 		}
 		mu.Unlock()
-		if p.Slow("another", false) {
+		if _, slow := p.Slow("another", false); slow {
 			t.Error("a tenant that has nothing waiting is refused")
 		}
-		time.Sleep(3 * time.Second)
+		p.Add(job(0))
+		if after, slow := p.Slow("", false); !slow || after < 5*time.Second || after > 10*time.Second {
+			t.Errorf("behind a crowd one is to come again after %v", after)
+		}
+		time.Sleep(5 * time.Second)
 		if refused := send(50, 10*time.Millisecond); refused > 0 {
 			t.Errorf("%d of a burst after the overload were refused", refused)
 		}

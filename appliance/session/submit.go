@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"gatehouse/appliance/access"
 	"gatehouse/appliance/act"
@@ -39,12 +40,14 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).In(again[0].Slot)
 	}
 	batch := behind(c.Test, row.Batch)
-	if !admitted && s.slow(c, row.Batch) {
-		return s.overloaded(batch)
+	if !admitted {
+		if err := s.prompt(c, row.Batch); err != nil {
+			return err
+		}
 	}
 	release, err := s.Jobs.Reserve(c.Tenant, batch)
 	if err != nil {
-		return s.overloaded(batch)
+		return overloaded(s.Jobs.RetryAfter(batch))
 	}
 	defer release()
 	e := act.Event(c, audit.SessionSubmit, "session", row.Id)
@@ -98,8 +101,7 @@ func (s *Service) add(row *command.Session) error {
 // takes what the others leave.
 func behind(test string, batch bool) bool { return batch || test == state.Load }
 
-func (s *Service) overloaded(batch bool) error {
-	after := s.Jobs.RetryAfter(batch)
+func overloaded(after time.Duration) error {
 	p := problem.New(problem.Overloaded, "all workers are busy; try again in %d s", int(math.Ceil(after.Seconds())))
 	p.After = after
 	return p
@@ -110,14 +112,20 @@ func (s *Service) Room(c access.Caller, batch bool) error {
 	if err := s.within(c.Tenant); err != nil {
 		return err
 	}
-	if line := behind(c.Test, batch); s.Jobs.Full(c.Tenant, line) || s.slow(c, batch) {
-		return s.overloaded(line)
+	if line := behind(c.Test, batch); s.Jobs.Full(c.Tenant, line) {
+		return overloaded(s.Jobs.RetryAfter(line))
 	}
-	return nil
+	return s.prompt(c, batch)
 }
 
-// slow says whether somebody would wait too long for this session. Nobody waits for one of a
+// prompt refuses a session for which somebody would wait too long. Nobody waits for one of a
 // batch, and callers of the first release count on a long queue.
-func (s *Service) slow(c access.Caller, batch bool) bool {
-	return !batch && !c.First && s.Jobs.Slow(c.Tenant, behind(c.Test, batch))
+func (s *Service) prompt(c access.Caller, batch bool) error {
+	if batch || c.First {
+		return nil
+	}
+	if after, slow := s.Jobs.Slow(c.Tenant, behind(c.Test, batch)); slow {
+		return overloaded(after)
+	}
+	return nil
 }
