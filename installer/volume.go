@@ -118,7 +118,7 @@ func (s Server) space() Check {
 	case free < leastSpace:
 		return fail(name, found, "the node refuses pictures when less than 1 GiB is free: enlarge the volume")
 	case free < goodSpace:
-		return warn(name, found, "a million verifications need 17 GB, and room for their pictures")
+		return warn(name, found, "a million verifications need 20 GB, and room for their pictures")
 	}
 	return pass(name, found)
 }
