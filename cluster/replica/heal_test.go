@@ -239,7 +239,8 @@ func TestLost(t *testing.T) {
 // lost.
 func TestErasedIsNotLost(t *testing.T) {
 	t.Parallel()
-	c := build(t, 2, func(t replica.Limits) { quick(t); *t.Pass = time.Second })
+	const pass = 5 * time.Second // a busy machine has held the test up for one
+	c := build(t, 2, func(t replica.Limits) { quick(t); *t.Pass = pass })
 	a := c.nodes[0]
 	c.name(strings.Repeat("1", 64))
 	a.run(t)
