@@ -195,7 +195,10 @@ func (r *recovery) carryOut(approved []string, now time.Time) error {
 	err = cluster.Recover(r.raft, how)
 	if err == nil {
 		r.Kept = kept
-		return members.Lose(r.Lost)
+		if err := members.Lose(r.Lost); err != nil {
+			return fmt.Errorf("the node is recovered, but its list of members could not be saved: keep the lost servers off when you start it: %w", err)
+		}
+		return nil
 	}
 	if _, begun := os.Lstat(filepath.Join(kept, "raft")); begun != nil { // the node is as it was
 		return errors.Join(fmt.Errorf("%w: %w", ErrRecovery, err), os.RemoveAll(kept))
