@@ -20,7 +20,18 @@ type phone struct {
 }
 
 func newPhone(origin, host string) *phone {
-	return &phone{virtualwebauthn.NewAuthenticator(), virtualwebauthn.RelyingParty{Name: "Gatehouse", ID: host, Origin: origin}, virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeEC2)}
+	return &phone{virtualwebauthn.NewAuthenticator(), virtualwebauthn.RelyingParty{Name: "Gatehouse", ID: host, Origin: origin}, newKey()}
+}
+
+// newKey has two coordinates of 32 bytes. The library drops leading zeros, in one key of
+// 128; RFC 9053, 7.1.1 forbids that, and such a key is refused.
+func newKey() virtualwebauthn.Credential {
+	const whole = 77 // the COSE key: 13 bytes of CBOR around them
+	for {
+		if c := virtualwebauthn.NewCredential(virtualwebauthn.KeyTypeEC2); len(c.Key.AttestationData()) == whole {
+			return c
+		}
+	}
 }
 
 // make a passkey.
