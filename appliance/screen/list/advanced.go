@@ -195,6 +195,7 @@ func (a *advancedList) profile(d *document, p *profile) error {
 			}
 		}
 	}
+	e.latinFirst()
 	for _, i := range p.Identities {
 		for _, r := range a.documents[i.ID] {
 			e.document(a.values["IDRegDocType"][r.Type].Text, r.Number, a.country(r.Country))

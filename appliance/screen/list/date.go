@@ -41,7 +41,7 @@ func isoDate(text string) (Date, bool) {
 
 // britishDate reads dd/mm/yyyy, in which dd, mm and 00 stand for what is not known.
 func britishDate(text string) (Date, bool) {
-	parts := strings.Split(strings.TrimSpace(text), "/")
+	parts := strings.Split(strings.Trim(text, " '"), "/") // an apostrophe is left over from a spreadsheet
 	if len(parts) != 3 {
 		return isoYear(text)
 	}

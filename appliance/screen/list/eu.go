@@ -8,7 +8,7 @@ import (
 )
 
 // readEU joins the rows of an entity: each has a name, an address, a birth date, a document
-// or a citizenship. The CSV does not say which names are weak.
+// or a citizenship. The CSV does not say which names are weak, nor which is the primary one.
 func readEU(ctx context.Context, g *gathering, f *found) error {
 	g.list.Format = EU
 	const generated = "filegenerationdate" // the same in each row, and another one each day
@@ -26,14 +26,15 @@ func readEU(ctx context.Context, g *gathering, f *found) error {
 				e.Kind = Person
 			}
 			e.remark(t.get("entity_eu_referencenumber"))
-			e.remark(t.get("entity_remark"))
+			e.remark(unbroken(t.get("entity_remark")))
 		}
 		e.Sum = t.sum(e.Sum, generated)
-		e.name(t.get("namealias_wholename"), false)
-		e.remark(t.get("namealias_function"))
+		e.name(unbroken(t.get("namealias_wholename")), false)
+		e.latinFirst()
+		e.remark(unbroken(t.get("namealias_function")))
 		e.program(t.get("entity_regulation_programme"))
 		e.nationality(g.countries.code(t.get("citizenship_countryiso2code")))
-		e.document(t.get("identification_typedescription"), t.get("identification_number"), g.countries.code(t.get("identification_countryiso2code")))
+		e.document(t.get("identification_typedescription"), unbroken(t.get("identification_number")), g.countries.code(t.get("identification_countryiso2code")))
 		if d, ok := birthEU(t); ok {
 			e.birth(d)
 		} else if said := t.get("birthdate_birthdate") + t.get("birthdate_year") + t.get("birthdate_yearrangefrom"); said != "" {
@@ -43,11 +44,15 @@ func readEU(ctx context.Context, g *gathering, f *found) error {
 	}, "Entity_LogicalId", "Entity_SubjectType", "NameAlias_WholeName", "BirthDate_BirthDate", "BirthDate_Year", "Citizenship_CountryIso2Code", "Identification_Number")
 }
 
+// unbroken is a text without line breaks, which the EU writes as a backslash and an n.
+func unbroken(text string) string { return strings.ReplaceAll(text, `\n`, " ") }
+
 func birthEU(t *table) (Date, bool) {
 	if c := t.get("birthdate_calendartype"); c != "" && !strings.EqualFold(c, "gregorian") {
 		return Date{}, false
 	}
-	about := strings.EqualFold(t.get("birthdate_circa"), "true")
+	circa := strings.ToLower(t.get("birthdate_circa"))
+	about := circa == "yes" || circa == "true"
 	from, err := strconv.Atoi(t.get("birthdate_yearrangefrom"))
 	to, unknown := strconv.Atoi(t.get("birthdate_yearrangeto"))
 	if err == nil && unknown == nil && from <= to {

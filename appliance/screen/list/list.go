@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // Format of a list.
@@ -154,6 +155,22 @@ func (e *Entry) name(text string, weak bool) {
 		}
 	}
 	e.Names = append(e.Names, Name{strings.Clone(text), weak})
+}
+
+// first makes the first such name the primary one.
+func (e *Entry) first(such func(Name) bool) {
+	if i := slices.IndexFunc(e.Names, such); i > 0 {
+		n := e.Names[i]
+		copy(e.Names[1:], e.Names[:i])
+		e.Names[0] = n
+	}
+}
+
+// latinFirst begins with a name in the letters that passports have.
+func (e *Entry) latinFirst() {
+	e.first(func(n Name) bool {
+		return !strings.ContainsFunc(n.Text, func(r rune) bool { return unicode.IsLetter(r) && !unicode.Is(unicode.Latin, r) })
+	})
 }
 
 func (e *Entry) birth(d Date) {

@@ -163,6 +163,8 @@ func TestRefused(t *testing.T) {
 		{"nothing", []list.File{text("a.csv", nil)}, list.ErrFormat, "a.csv: it is empty"},
 		{"a web page", []list.File{text("sdn.csv", []byte("<!DOCTYPE html><html><body>Not found</body></html>"))}, list.ErrFormat, "web page"},
 		{"a workbook", []list.File{text("sdn.csv", []byte("PK\x03\x04more"))}, list.ErrFormat, "workbook"},
+		{"the EU's older CSV", []list.File{text("eu.csv", []byte("Date_file;Entity_logical_id;Subject_type;Naal_wholename\n05/08/2026;13;P;Anna Eriksson"))}, list.ErrFormat, "take version 1.1"},
+		{"the UK's XML", []list.File{text("uk.xml", []byte("<Designations><DateGenerated>20/11/2026</DateGenerated></Designations>"))}, list.ErrFormat, "take the CSV"},
 		{"a letter", []list.File{text("a.txt", []byte("Dear Sir,\nhere is the list."))}, list.ErrUnknown, "a.txt"},
 		{"a picture", []list.File{text("a.csv", []byte("\x89PNG\r\n\x1a\n\x00\x00"))}, list.ErrEncoding, "a.csv"},
 		{"an entity bomb", []list.File{text("un.xml", []byte(bomb))}, list.ErrFormat, "un.xml, line 1: it declares a document type"},

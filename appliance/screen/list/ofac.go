@@ -122,8 +122,10 @@ var (
 	birthRemark = regexp.MustCompile(`^(?:alt\. )?DOB (.*)$`)
 	// countryRemark is of a person. Ships and companies have "Nationality of Registration".
 	countryRemark = regexp.MustCompile(`^(?:alt\. )?(?:nationality|citizen) (.*)$`)
-	// documentRemark has what the document is called, a number, and a country in brackets.
-	documentRemark = regexp.MustCompile(`^(?:alt\. )?((?:.* )?(?:Passport|No\.?|Number|#|SSN|D\.N\.I\.|C\.U\.R\.P\.|R\.F\.C\.|IMO|MMSI)) ([^ ()]*[0-9][^()]*?)(?: \(([^)]*)\))?(?: (?:issued|expires) .*)?$`)
+	// documentRemark has what the document is called; a number, which may begin with a series
+	// ("RL 1794375") and have brackets in it; and a country in brackets.
+	documentRemark = regexp.MustCompile(`^(?:alt\. )?((?:.* )?(?:Passport|Booklet|Card|Document|ID|Identification|Identidad|electoral|No\.?|Number|#|SSN|RFC|(?:[A-Z]\.){3,}|IMO|MMSI)):? ` +
+		`((?:[A-Z][A-Z.:-]{0,4} )?[^ ()]*[0-9](?:[^()]|[^ ()]\(\w\))*?(?:\(\w\))?)(?: \(([^)]*)\))?(?: (?:issued|expires) .*)?$`)
 )
 
 // remarks hold dates, nationalities and documents, and aliases of low quality.
@@ -139,7 +141,7 @@ func (g *gathering) remarks(e *Entry, t *table, text string) {
 			}
 		} else if m := countryRemark.FindStringSubmatch(part); m != nil {
 			e.nationality(g.countries.code(m[1]))
-		} else if m := documentRemark.FindStringSubmatch(part); m != nil && !strings.Contains(m[1], "Phone") {
+		} else if m := documentRemark.FindStringSubmatch(part); m != nil && !strings.Contains(m[1], "Phone") && !strings.HasPrefix(m[1], "Linked To") {
 			e.document(m[1], m[2], g.countries.code(m[3]))
 		}
 	}

@@ -72,6 +72,8 @@ func kindOf(head []byte) (kind, layout, error) {
 		return k, layout{}, err
 	case bytes.IndexByte(head, 0) >= 0:
 		return "", layout{}, ErrEncoding
+	case bytes.Contains(head, []byte("Naal_wholename")):
+		return "", layout{}, wrong("it is version 1.0 of the EU's CSV: take version 1.1")
 	}
 	for _, comma := range []rune{',', ';', '\t', '|'} {
 		if k, l := tableKind(head, comma); k != "" {
@@ -97,7 +99,9 @@ func xmlKind(text []byte) (kind, error) {
 	case bytes.Contains(text, []byte("<sdnList")):
 		return "", wrong("it is the short XML of the US Treasury: take SDN_ADVANCED.XML or the CSV files")
 	case bytes.Contains(text, []byte("<export")):
-		return "", wrong("it is the XML of the EU: take the CSV file")
+		return "", wrong("it is the XML of the EU: take the CSV file, version 1.1")
+	case bytes.Contains(text, []byte("<Designations")), bytes.Contains(text, []byte("<ArrayOfFinancialSanctionsTarget")):
+		return "", wrong("it is the XML of the United Kingdom: take the CSV file")
 	}
 	return "", ErrUnknown
 }

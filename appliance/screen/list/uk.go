@@ -9,15 +9,16 @@ import (
 
 // british says how a list of the UK calls its columns: there are two.
 type british struct {
-	id, kind, birth, nationality, strength, original, program string
-	passport, passportMore, identity, identityMore            string
-	remarks                                                   []string
+	id, kind, birth, nationality, program          string
+	role, strength, original                       string // of a name
+	passport, passportMore, identity, identityMore string
+	remarks                                        []string
 }
 
 // readUK reads the UK Sanctions List.
 func readUK(ctx context.Context, g *gathering, f *found) error {
 	g.list.Format = UK
-	return g.uk(ctx, f, &british{id: "unique id", kind: "designation type", birth: "d.o.b", nationality: "nationality(/ies)", strength: "alias strength",
+	return g.uk(ctx, f, &british{id: "unique id", kind: "designation type", birth: "d.o.b", nationality: "nationality(/ies)", role: "name type", strength: "alias strength",
 		original: "name non-latin script", program: "regime name", passport: "passport number", passportMore: "passport additional information",
 		identity: "national identifier number", identityMore: "national identifier additional information",
 		remarks: []string{"position", "other information", "uk statement of reasons"}})
@@ -26,7 +27,7 @@ func readUK(ctx context.Context, g *gathering, f *found) error {
 // readOldUK reads the consolidated list of OFSI.
 func readOldUK(ctx context.Context, g *gathering, f *found) error {
 	g.list.Format = UKOld
-	return g.uk(ctx, f, &british{id: "group id", kind: "group type", birth: "dob", nationality: "nationality", strength: "alias quality",
+	return g.uk(ctx, f, &british{id: "group id", kind: "group type", birth: "dob", nationality: "nationality", role: "alias type", strength: "alias quality",
 		original: "name non-latin script", program: "regime", passport: "passport number", passportMore: "passport details",
 		identity: "national identification number", identityMore: "national identification details",
 		remarks: []string{"position", "other information"}})
@@ -51,8 +52,12 @@ func (g *gathering) uk(ctx context.Context, f *found, b *british) error {
 			names = append(names, t.get(part))
 		}
 		strength := strings.ToLower(t.get(b.strength))
-		e.name(strings.Join(names, " "), strings.Contains(strength, "low") || strings.Contains(strength, "weak"))
-		e.name(t.get(b.original), false)
+		name, weak := clean(strings.Join(names, " ")), strings.Contains(strength, "low") || strings.Contains(strength, "weak")
+		e.name(name, weak)
+		e.name(t.get(b.original), weak)
+		if strings.EqualFold(t.get(b.role), "primary name") { // the rows are in alphabetical order
+			e.first(func(n Name) bool { return n.Text == name })
+		}
 		for _, text := range items(t.get(b.birth)) {
 			if d, ok := britishDate(text); ok {
 				e.birth(d)

@@ -107,7 +107,9 @@ func (g *gathering) un(e *Entry, one *unEntry, d *document) {
 		}
 	}
 	for _, n := range one.Nationality {
-		e.nationality(g.countries.code(n))
+		if clean(n) != "na" { // not available, rather than Namibia
+			e.nationality(g.countries.code(n))
+		}
 	}
 	for _, doc := range one.Documents {
 		e.document(doc.Type+" "+doc.More, doc.Number, g.countries.code(doc.Country+doc.Place))

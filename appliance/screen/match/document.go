@@ -3,6 +3,7 @@ package match
 import (
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // byDocument adds those who have the same one, whatever they are called.
@@ -42,4 +43,34 @@ func number(s string) string {
 		return ""
 	}
 	return n
+}
+
+// bare is a listed number without the words that publishers put around it: "Afghan passport
+// number SE 012820", "381110042 (Expired 25 Jan. 2016)", "R00012098, South Sudan".
+func bare(listed string) string {
+	const series = 4 // capitals at most, as in "TR-J 565114"
+	var kept []string
+	begun := false
+	for w := range strings.FieldsSeq(listed) {
+		switch {
+		case w[0] == '(' && begun:
+			return strings.Join(kept, " ")
+		case strings.ContainsFunc(w, unicode.IsDigit):
+			kept, begun = append(kept, w), true
+			if strings.HasSuffix(w, ",") || strings.HasSuffix(w, ";") {
+				return strings.Join(kept, " ")
+			}
+		case begun && strings.EqualFold(strings.TrimSuffix(w, "."), "no"): // "8208 No. 555627"
+		case utf8.RuneCountInString(w) <= series && w == strings.ToUpper(w) && !strings.ContainsAny(w, ".:,()") && w != "ID":
+			kept = append(kept, w)
+		case begun:
+			return strings.Join(kept, " ")
+		default:
+			kept = nil
+		}
+	}
+	if !begun {
+		return ""
+	}
+	return strings.Join(kept, " ")
 }

@@ -82,8 +82,10 @@ func build(ctx context.Context, r *word.Reader, lists []List) (*Index, error) {
 		e := &ix.entries[i]
 		e.aliases = int32(len(ix.aliases))
 		for _, d := range e.Documents {
-			if n := number(d.Number); n != "" {
-				ix.documents[n] = append(ix.documents[n], int32(i))
+			for _, n := range []string{number(d.Number), number(bare(d.Number))} {
+				if have := ix.documents[n]; n != "" && (len(have) == 0 || have[len(have)-1] != int32(i)) {
+					ix.documents[n] = append(have, int32(i))
+				}
 			}
 		}
 		for _, n := range e.Names {

@@ -207,6 +207,32 @@ func TestDocument(t *testing.T) {
 	}
 }
 
+// Publishers write more than the number into its field. The forms are those of their lists.
+func TestDocumentAmongWords(t *testing.T) {
+	for _, k := range []struct{ listed, is, isNot string }{
+		{"L898902C3 (passport-National passport) ((issued on 12.08.2004))", "L898902C3", "12082004"},
+		{"03 01 118013 (other-Other identification number)", "0301118013", "118013"},
+		{"CAR diplomatic passport no. D00000123", "D00000123", "CARD00000123"},
+		{"Afghan passport number SE 012345", "SE012345", "012345"},
+		{"Russian passport number 8208 No. 123456", "8208123456", "123456"},
+		{"German travel document (“Reiseausweis”) A 0123456", "A0123456", "0123456"},
+		{"Indonesia, number T712345 (issued in Java)", "T712345", "Indonesia"},
+		{"T04312345, expired 08 May 2013,", "T04312345", "T04312345082013"},
+		{"AF412345 Colombia", "AF412345", "Colombia"},
+		{"CNIC: 35202-1234567-9", "3520212345679", "35202"},
+		{"C123456(0)", "C1234560", "C123456"},
+	} {
+		e := person("1", nil, "Anna Eriksson")
+		e.Documents = []list.Document{{Number: k.listed}}
+		ix := index(t, e)
+		for number, want := range map[string]string{k.is: "1", k.isNot: ""} {
+			if got := alerts(t, ix, match.Query{Names: []string{"Zdeněk Nováček"}, Documents: []string{number}}); got != want {
+				t.Errorf("%s in %q: %q, want %q", number, k.listed, got, want)
+			}
+		}
+	}
+}
+
 func TestOrganisationsAndShips(t *testing.T) {
 	of := func(kind list.Kind, id, name string) list.Entry {
 		e := person(id, nil, name)
