@@ -2,6 +2,7 @@ package appliance_test
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -87,6 +88,10 @@ func (c *trio) lost(t *testing.T) {
 
 	c.Again(t, n)
 	n.Serving(t)
+	var known struct{ Lost []string }
+	if b, err := os.ReadFile(filepath.Join(n.Data, "peer", "members.json")); err != nil || json.Unmarshal(b, &known) != nil || !slices.Equal(known.Lost, r.Lost) {
+		t.Errorf("it keeps out %v, not %v: %v", known.Lost, r.Lost, err)
+	}
 	if s := n.Standing(t); len(s.Members) != 1 || !s.Quorum || s.Leader != own.Node || len(s.Advice) > 0 {
 		t.Errorf("the cluster after the recovery: %+v", s)
 	}

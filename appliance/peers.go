@@ -48,6 +48,13 @@ func (n *Node) openPeers() (err error) {
 	if n.directory, err = member.OpenDirectory(dir, n.Log); err != nil {
 		return err
 	}
+	lost, err := cluster.Lost(filepath.Join(n.Data, "raft"))
+	if err != nil {
+		return err
+	}
+	if err := n.directory.Lose(lost); err != nil {
+		return err
+	}
 	if n.Peer == "" {
 		if len(n.directory.Others(n.acts.Node)) > 0 {
 			return fmt.Errorf("%w: the node belongs to a cluster and needs --peer HOST:PORT, the address at which the others connect to it", ErrData)

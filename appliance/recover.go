@@ -188,16 +188,13 @@ func (r *recovery) carryOut(approved []string, now time.Time) error {
 	if err := members.Rewind(); err != nil {
 		return errors.Join(err, os.Remove(kept))
 	}
-	how := cluster.Recovery{Voters: r.Voters, Keep: kept}
+	how := cluster.Recovery{Voters: r.Voters, Lost: r.Lost, Keep: kept}
 	if r.First == r.Node {
 		how.Commands = func(s *state.State) ([]*command.Command, error) { return r.commands(s, approved, now) }
 	}
 	err = cluster.Recover(r.raft, how)
 	if err == nil {
 		r.Kept = kept
-		if err := members.Lose(r.Lost); err != nil {
-			return fmt.Errorf("the node is recovered, but its list of members could not be saved: keep the lost servers off when you start it: %w", err)
-		}
 		return nil
 	}
 	if _, begun := os.Lstat(filepath.Join(kept, "raft")); begun != nil { // the node is as it was

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
@@ -33,6 +34,7 @@ func (h History) Newer(o History) bool {
 // Recovery of a cluster whose majority is lost.
 type Recovery struct {
 	Voters []string // those that are left, by id
+	Lost   []string // those that are not: see Lost
 	// Commands of the node with the newest entries. It keeps all of them, also
 	// those that nobody knows to be agreed on, and these follow before anything
 	// else; it is asked for them once the state has all. Nil for another node: it
@@ -78,6 +80,19 @@ func openStopped(c Config) (*stopped, error) {
 // HalfRecovered says whether a crash has cut a recovery off at its very end:
 // there is no log, and a new one waits beside. The next Recover puts it in place.
 func HalfRecovered(dir string) bool { return !HasLog(dir) && exists(ready(dir)) }
+
+// lostFile is among the new files, so that no crash leaves a recovery without it.
+const lostFile = "lost"
+
+// Lost are the nodes that the last recovery has left behind. The state of a survivor may
+// hear of that only later.
+func Lost(dir string) ([]string, error) {
+	b, err := os.ReadFile(filepath.Join(dir, lostFile))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	return strings.Fields(string(b)), err
+}
 
 // fresh is where the new files are made; ready, where they wait, whole.
 func fresh(dir string) string { return dir + ".new" }
@@ -177,6 +192,9 @@ func (s *stopped) prepare(r Recovery) error {
 		return err
 	}
 	if err := disk.MkdirAll(fresh(s.config.Dir)); err != nil {
+		return err
+	}
+	if err := disk.WriteFile(filepath.Join(fresh(s.config.Dir), lostFile), []byte(strings.Join(r.Lost, "\n")+"\n"), 0o600); err != nil {
 		return err
 	}
 	if err := s.config.State.Commit(); err != nil {

@@ -50,7 +50,7 @@ func startEpoch(epoch uint64) func(*state.State) ([]*command.Command, error) {
 func (s *seat) recover(t *testing.T, first bool, voters ...string) {
 	t.Helper()
 	s.stopped(t, func(c cluster.Config) {
-		r := cluster.Recovery{Voters: voters, Keep: filepath.Join(s.dir, "kept")}
+		r := cluster.Recovery{Voters: voters, Lost: []string{"nod_lost"}, Keep: filepath.Join(s.dir, "kept")}
 		must(t, os.Mkdir(r.Keep, 0o700))
 		if first {
 			r.Commands = startEpoch(2)
@@ -244,6 +244,9 @@ func TestRecoverThatWasCutOff(t *testing.T) {
 			t.Errorf("a recovery that was cut off: %v", err)
 		}
 	})
+	if lost, err := cluster.Lost(dir); err != nil || fmt.Sprint(lost) != "[nod_lost]" {
+		t.Errorf("it has left behind %v: %v", lost, err)
+	}
 	c.open(t, one, cluster.Again)
 	c.propose(t, one)
 	if epoch, _ := one.counted(t); epoch != 2 {

@@ -283,6 +283,10 @@ func (d *Directory) Lose(nodes []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	k := *d.now.Load()
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return slices.Contains(k.Lost, node) })
+	if len(nodes) == 0 {
+		return nil
+	}
 	k.Format, k.Members, k.Lost = directoryFormat, without(k.Members, nodes), slices.Concat(k.Lost, nodes)
 	return d.write(&k)
 }
