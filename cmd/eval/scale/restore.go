@@ -18,7 +18,8 @@ import (
 
 func (s *measurement) restoreFigures() []figure.Figure {
 	return []figure.Figure{
-		s.within("restore_1m_s", "s", 0, "<=", 1800), figure.Info(s.sized("restore_1m_state_s"), "s", 1), figure.Info(s.sized("restore_1m_cpu_s"), "s", 1), figure.Info(s.sized("restore_1m_start_s"), "s", 1),
+		s.within("restore_1m_s", "s", 0, "<=", 1800), figure.Goal(s.sized("restore_1m_loss_s"), "s", 1, "<=", 60),
+		figure.Info(s.sized("restore_1m_state_s"), "s", 1), figure.Info(s.sized("restore_1m_cpu_s"), "s", 1), figure.Info(s.sized("restore_1m_start_s"), "s", 1),
 		figure.Info(s.sized("backup_1m_copy_s"), "s", 1), figure.Info(s.sized("backup_1m_copy_gb"), "GB", 2),
 	}
 }
@@ -40,7 +41,7 @@ func (s *measurement) restore(ctx context.Context) (err error) {
 	if err := os.WriteFile(file, []byte(secret.Text()+"\n"), 0o600); err != nil {
 		return err
 	}
-	copied, err := s.backUp(ctx, api.BackupRequest{Target: from, KeysTarget: keys, Secret: secret.Text()})
+	copied, written, err := s.backUp(ctx, api.BackupRequest{Target: from, KeysTarget: keys, Secret: secret.Text()})
 	if err != nil {
 		return err
 	}
@@ -67,6 +68,10 @@ func (s *measurement) restore(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	loss, err := s.loss(ctx, n, written)
+	if err != nil {
+		return err
+	}
 	t := figure.Table{Title: "Everything is lost but the backup", Head: []string{"part", "s"},
 		Note: "All is on one disk. " + note + " Pictures come later, and are none here. The first three parts grow with the state, so with the number of sessions."}
 	for _, row := range []struct {
@@ -78,6 +83,7 @@ func (s *measurement) restore(ctx context.Context) (err error) {
 		{"… of which on the processor", "restore_1m_cpu_s", restore.ProcessState.UserTime() + restore.ProcessState.SystemTime()},
 		{"the node's first start, until /readyz says ready, the gallery searchable", "restore_1m_start_s", start},
 		{"restored and serving, together", "restore_1m_s", state + start},
+		{"lost: the last writes before the node was killed", "restore_1m_loss_s", loss},
 	} {
 		t.Add(row.what, fmt.Sprintf("%.1f", row.took.Seconds()))
 		s.Measure(s.sized(row.figure), row.took.Seconds())
@@ -95,39 +101,41 @@ func (s *measurement) restore(ctx context.Context) (err error) {
 	return err
 }
 
-// backUp the node until there is a copy of its state, and lose it.
-func (s *measurement) backUp(ctx context.Context, to api.BackupRequest) (took time.Duration, err error) {
+// backUp the node until there is a copy of its state, write to it, and lose it.
+func (s *measurement) backUp(ctx context.Context, to api.BackupRequest) (took time.Duration, written []acknowledged, err error) {
 	n, err := s.start(ctx, s.data())
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	defer func() { err = errors.Join(err, n.kill()) }()
 	if _, err := n.ready(ctx); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	c, err := client.New(client.Config{Server: n.Server, CA: n.CA, Key: s.made.Admin})
 	if err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	begin := time.Now()
 	if _, err := c.EnableBackup(ctx, to); err != nil {
-		return 0, err
+		return 0, nil, err
 	}
 	for time.Since(begin) < longest {
 		b, err := c.Backup(ctx)
 		if err != nil {
-			return 0, err
+			return 0, nil, err
 		}
 		if b.StateCopiedAt != nil {
-			return time.Since(begin), nil
+			took = time.Since(begin)
+			written, err = s.writeLast(ctx, n)
+			return took, written, err
 		}
 		select {
 		case <-n.ended:
-			return 0, fmt.Errorf("the node ended: %w: %s", n.how, n.LastWords())
+			return 0, nil, fmt.Errorf("the node ended: %w: %s", n.how, n.LastWords())
 		case <-ctx.Done():
-			return 0, ctx.Err()
+			return 0, nil, ctx.Err()
 		case <-time.After(joinLook):
 		}
 	}
-	return 0, fmt.Errorf("there is no copy of the state after %v: %s", longest, n.LastWords())
+	return 0, nil, fmt.Errorf("there is no copy of the state after %v: %s", longest, n.LastWords())
 }
