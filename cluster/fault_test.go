@@ -259,3 +259,21 @@ func TestAnEntryThatIsNotUnderstood(t *testing.T) {
 		})
 	}
 }
+
+// A first start that was killed between Raft's first two writes founds its cluster at the next.
+func TestHalfBootstrapped(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	c := config(dir, nil)
+	ok(t, os.Mkdir(c.Dir, 0o700))
+	files, err := openFiles(c, Found)
+	ok(t, err)
+	ok(t, errors.Join(files.SetUint64([]byte(termKey), 1), files.Close()))
+	n, err := enter(t, dir, true)
+	ok(t, err)
+	defer n.Close()
+	if !n.Leading() {
+		t.Fatal("it waits for others, and has none")
+	}
+	n.found(t)
+}

@@ -201,7 +201,7 @@ func makeBolt(path string, from raft.StableStore) error {
 
 // copyVote copies what hashicorp/raft keeps in a stable store.
 func copyVote(from, to raft.StableStore) error {
-	for _, k := range []string{"CurrentTerm", "LastVoteTerm"} {
+	for _, k := range []string{termKey, "LastVoteTerm"} {
 		v, err := from.GetUint64([]byte(k))
 		if errors.Is(err, raftboltdb.ErrKeyNotFound) {
 			continue

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
@@ -201,6 +202,11 @@ func (n *Node) start(ctx context.Context, how Start) error {
 	if err != nil {
 		return err
 	}
+	if how == Found {
+		if err := undoHalfBootstrap(latch); err != nil {
+			return err
+		}
+	}
 	has, err := raft.HasExistingState(latch, latch, snapshots)
 	if err != nil {
 		return err
@@ -227,6 +233,27 @@ func (n *Node) start(ctx context.Context, how Start) error {
 	}
 	return nil
 }
+
+// undoHalfBootstrap forgets the first term where its entry is missing. Raft writes one after
+// the other; after a crash in between it would neither found the cluster again, nor know of a
+// voter. A node that was ever elected is in a later term.
+func undoHalfBootstrap(l *latch) error {
+	last, err := l.LastIndex()
+	if err != nil || last > 0 {
+		return err
+	}
+	term, err := l.GetUint64([]byte(termKey))
+	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
+		return nil
+	}
+	if err != nil || term != 1 {
+		return err
+	}
+	return l.SetUint64([]byte(termKey), 0)
+}
+
+// termKey is where Raft keeps its term (hashicorp/raft, raft.go).
+const termKey = "CurrentTerm"
 
 // checkHistory refuses a log and a state that do not belong together: one was
 // lost, or put back from another time. What a crash left of the log from before

@@ -106,7 +106,7 @@ func (s *stopped) read() error {
 	if err := s.checkHistory(s.store, snapshots); err != nil {
 		return err
 	}
-	if s.term, err = s.store.GetUint64([]byte("CurrentTerm")); err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
+	if s.term, err = s.store.GetUint64([]byte(termKey)); err != nil && !errors.Is(err, raftboltdb.ErrKeyNotFound) {
 		return err
 	}
 	all, err := snapshots.List()
@@ -328,5 +328,5 @@ func (s *stopped) begin(st *state.State, index, term, seen uint64, voters []stri
 	if err != nil {
 		return err
 	}
-	return errors.Join(b.SetUint64([]byte("CurrentTerm"), seen), b.Close(), disk.SyncDir(dir))
+	return errors.Join(b.SetUint64([]byte(termKey), seen), b.Close(), disk.SyncDir(dir))
 }
