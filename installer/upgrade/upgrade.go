@@ -141,7 +141,7 @@ func (s *Server) Next(now *Standing) (string, error) {
 		return "", err
 	}
 	if was != to {
-		if err := cmp.Or(now.spares(), now.free(), now.last(to)); err != nil {
+		if err := cmp.Or(now.free(), now.spares(), now.last(to)); err != nil {
 			return err.Error(), nil
 		}
 	}
@@ -149,11 +149,12 @@ func (s *Server) Next(now *Standing) (string, error) {
 }
 
 // agreed looks at the nodes. One that has just been started does not know the others
-// yet, so it is given some time.
+// yet, so it is given some time; and a follower hears a moment late that the server before
+// has ended its turn.
 func (s *Server) agreed(ctx context.Context) (*Standing, error) {
-	for end := time.Now().Add(steady); ; {
+	for end, again := time.Now().Add(steady), false; ; again = true {
 		now, err := s.Nodes.Look(ctx)
-		if err == nil && now.Quorum || errors.Is(err, ErrDenied) || time.Now().After(end) {
+		if err == nil && now.Quorum && (again || now.free() == nil) || errors.Is(err, ErrDenied) || time.Now().After(end) {
 			return now, err
 		}
 		if err := pause(ctx); err != nil {
@@ -213,16 +214,16 @@ func (s *Server) allowed(ctx context.Context, to string, now *Standing) error {
 
 // begin takes the turn, and the node's work and leadership from it.
 func (s *Server) begin(ctx context.Context, now *Standing, begun bool) error {
-	if now.Self.Up {
-		if err := now.spares(); err != nil {
-			return err
-		}
-	}
 	if len(now.Others) == 0 {
 		return nil
 	}
-	if !begun {
+	if !begun { // first: one that is away for its own upgrade is not to be started by hand
 		if err := now.free(); err != nil {
+			return err
+		}
+	}
+	if now.Self.Up {
+		if err := now.spares(); err != nil {
 			return err
 		}
 	}

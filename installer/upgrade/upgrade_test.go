@@ -281,6 +281,21 @@ func TestTheCommandDies(t *testing.T) {
 	}
 }
 
+// The command is run as soon as it has ended on the server before, and asks a follower.
+func TestRightAfterAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "one", "two", "three")
+		two := c.nodes[1]
+		two.Draining = true
+		time.AfterFunc(50*time.Millisecond, func() {
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			two.Draining = false
+		})
+		is(t, c.nodes[2].server().Apply(t.Context()), nil)
+	})
+}
+
 func TestTwoAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, "one", "two", "three")
