@@ -34,7 +34,8 @@ func newLibrary(read func(context.Context, string, *command.ListVersion) (*list.
 
 // shelf has the lists of a tenant, as they were in force at one time.
 type shelf struct {
-	lists  []match.List // by name
+	wanted []*command.List // may be read while the rest is loaded
+	lists  []match.List    // by name
 	index  *match.Index
 	crowds crowds
 
@@ -48,7 +49,7 @@ const again = 30 * time.Second
 
 // holds says whether these versions are the shelf's.
 func (s *shelf) holds(lists []*command.List) bool {
-	return slices.EqualFunc(s.lists, lists, func(a match.List, b *command.List) bool { return a.ID == b.Name && a.Version == b.Active.Id })
+	return slices.EqualFunc(s.wanted, lists, func(a, b *command.List) bool { return a.Name == b.Name && a.Active.Id == b.Active.Id })
 }
 
 // of gives a tenant's shelf with just these lists, once it is loaded. What is loaded is not
@@ -62,7 +63,7 @@ func (l *library) of(ctx context.Context, tenant string, lists []*command.List) 
 	}
 	if s == nil || !s.holds(lists) || !s.failed.IsZero() && time.Since(s.failed) > again {
 		before := s
-		s = &shelf{ready: make(chan struct{})}
+		s = &shelf{wanted: slices.Clone(lists), ready: make(chan struct{})}
 		for _, one := range lists {
 			s.lists = append(s.lists, match.List{ID: one.Name, Version: one.Active.Id})
 		}
