@@ -122,11 +122,13 @@ lint: assets
 		echo 'govulncheck: SKIPPED, its database cannot be reached from here'; \
 	else cat build/govulncheck.txt; exit 1; fi
 
-# Every fuzz target for FUZZTIME each.
+# Every fuzz target for FUZZTIME each. Before 1.27, Go sometimes reports the end of that time
+# as a failure (golang/go#75804): then the target is run again.
 fuzz: assets
 	@for pkg in $$(go list ./...); do \
 		for f in $$(go test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
-			echo "$$pkg $$f"; go test -run '^$$' -fuzz "^$$f$$" -fuzztime $(FUZZTIME) -fuzzminimizetime 10x -parallel 2 $$pkg; \
+			echo "$$pkg $$f"; run="go test -run ^$$ -fuzz ^$$f$$ -fuzztime $(FUZZTIME) -fuzzminimizetime 10x -parallel 2 $$pkg"; \
+			$$run | tee build/fuzz.txt || { grep -qx ' *context deadline exceeded' build/fuzz.txt && $$run; } || exit 1; \
 		done; \
 	done
 
