@@ -192,6 +192,10 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.Forbidden, "the case is with compliance")
 	case state.SamePerson:
 		return problem.New(problem.SecondPerson, "you have already voted on this case")
+	case state.NotScreened:
+		return problem.New(problem.NotScreened, "a screening list is active, and the case has no name to compare with it")
+	case state.Faulted:
+		return problem.New(problem.Internal, "the request ran into a defect of this release and was refused; nothing was changed").To("tell your administrator: the alarm command_fault has the details").Because(Refused{r})
 	case state.OnHold:
 		return problem.New(problem.OnHold, "the person, or one of their sessions, must not be deleted")
 	case state.NoHold:

@@ -904,6 +904,24 @@ func (e UserState) Valid() bool {
 	}
 }
 
+// Defines values for WaitUntil.
+const (
+	WaitUntilDecided WaitUntil = "decided"
+	WaitUntilFinal   WaitUntil = "final"
+)
+
+// Valid indicates whether the value is a known member of the WaitUntil enum.
+func (e WaitUntil) Valid() bool {
+	switch e {
+	case WaitUntilDecided:
+		return true
+	case WaitUntilFinal:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for WebhookCause.
 const (
 	WebhookCauseCertificate WebhookCause = "certificate"
@@ -1838,6 +1856,12 @@ type ListForm struct {
 // ListState Of the version in force: `stale` 48 hours after `checked_at`, `unavailable` 14 days after it. A list of your own stays `current`
 type ListState string
 
+// ListUndo An undo that one person has proposed. It takes effect when another person sends the same request.
+type ListUndo struct {
+	ProposedAt time.Time `json:"proposed_at"`
+	ProposedBy string    `json:"proposed_by"`
+}
+
 // ListVersion defines model for ListVersion.
 type ListVersion struct {
 	ActivatedAt *time.Time `json:"activated_at,omitempty"`
@@ -2363,8 +2387,11 @@ type ScreeningList struct {
 	Name    string `json:"name"`
 
 	// Repeat Comparison of all customers with what was new when a version came into force
-	Repeat  *ScreeningRepeat `json:"repeat,omitempty"`
-	Waiting *ListVersion     `json:"waiting,omitempty"`
+	Repeat *ScreeningRepeat `json:"repeat,omitempty"`
+
+	// Undo An undo that one person has proposed. It takes effect when another person sends the same request.
+	Undo    *ListUndo    `json:"undo,omitempty"`
+	Waiting *ListVersion `json:"waiting,omitempty"`
 }
 
 // ScreeningLists defines model for ScreeningLists.
@@ -2889,6 +2916,9 @@ type VerificationForm struct {
 	Session       SessionRequest `json:"session"`
 }
 
+// WaitUntil defines model for WaitUntil.
+type WaitUntil string
+
 // Webhook defines model for Webhook.
 type Webhook struct {
 	CreatedAt time.Time `json:"created_at"`
@@ -3020,6 +3050,9 @@ type SubjectID = string
 
 // TenantID defines model for TenantID.
 type TenantID = string
+
+// Until defines model for Until.
+type Until = WaitUntil
 
 // UserID defines model for UserID.
 type UserID = string
@@ -3381,8 +3414,17 @@ type CreateSessionParams struct {
 // GetSessionParams defines parameters for GetSession.
 type GetSessionParams struct {
 	// Wait How long to wait for the decision, at most 30s: a number with `s` or `ms`
-	Wait        *Wait   `form:"wait,omitempty" json:"wait,omitempty"`
+	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
+
+	// Until What to wait for. `decided`, the default, ends with the rules' decision, which may be `review`. `final` also waits for a reviewer's decision
+	Until       *Until  `form:"until,omitempty" json:"until,omitempty"`
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
+}
+
+// StreamSessionParams defines parameters for StreamSession.
+type StreamSessionParams struct {
+	// Until What to wait for. `decided`, the default, ends with the rules' decision, which may be `review`. `final` also waits for a reviewer's decision
+	Until *Until `form:"until,omitempty" json:"until,omitempty"`
 }
 
 // GetEvidenceParams defines parameters for GetEvidence.
@@ -3409,7 +3451,10 @@ type GetResultParams struct {
 // SubmitSessionParams defines parameters for SubmitSession.
 type SubmitSessionParams struct {
 	// Wait How long to wait for the decision, at most 30s: a number with `s` or `ms`
-	Wait           *Wait           `form:"wait,omitempty" json:"wait,omitempty"`
+	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
+
+	// Until What to wait for. `decided`, the default, ends with the rules' decision, which may be `review`. `final` also waits for a reviewer's decision
+	Until          *Until          `form:"until,omitempty" json:"until,omitempty"`
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
@@ -3486,7 +3531,10 @@ type ResetUserParams struct {
 // VerifyParams defines parameters for Verify.
 type VerifyParams struct {
 	// Wait How long to wait for the decision, at most 30s: a number with `s` or `ms`
-	Wait           *Wait           `form:"wait,omitempty" json:"wait,omitempty"`
+	Wait *Wait `form:"wait,omitempty" json:"wait,omitempty"`
+
+	// Until What to wait for. `decided`, the default, ends with the rules' decision, which may be `review`. `final` also waits for a reviewer's decision
+	Until          *Until          `form:"until,omitempty" json:"until,omitempty"`
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 

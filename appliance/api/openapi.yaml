@@ -1300,6 +1300,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/SessionID"}
         - {$ref: "#/components/parameters/Wait"}
+        - {$ref: "#/components/parameters/Until"}
         - {name: If-None-Match, in: header, schema: {type: string, maxLength: 128}}
       responses:
         "200":
@@ -1401,6 +1402,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/SessionID"}
         - {$ref: "#/components/parameters/Wait"}
+        - {$ref: "#/components/parameters/Until"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "200": {description: "Decided within the wait, or pictures must be taken again", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
@@ -1422,8 +1424,9 @@ paths:
       summary: Progress, as server-sent events
       description: |
         Sends one `session` event for each change, the first immediately. The stream
-        ends when the session is decided, or after ten minutes.
-      parameters: [{$ref: "#/components/parameters/SessionID"}]
+        ends when the session is decided, or after ten minutes. With `until=final` it stays
+        open while the session is in review.
+      parameters: [{$ref: "#/components/parameters/SessionID"}, {$ref: "#/components/parameters/Until"}]
       responses:
         "200": {description: "A stream of events (WHATWG HTML, 9.2); the data of each is a `Session` as JSON", content: {text/event-stream: {schema: {$ref: "#/components/schemas/SessionEvent"}, example: {id: 'W/"1f"', event: session, data: '{"id":"ses_…","state":"collecting"}'}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1468,6 +1471,7 @@ paths:
         the session and submit that.
       parameters:
         - {$ref: "#/components/parameters/Wait"}
+        - {$ref: "#/components/parameters/Until"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
       requestBody:
         required: true
@@ -2303,7 +2307,8 @@ paths:
       summary: Put the imported version into force
       description: |
         Every name is compared with it from now on. If the list would lose more than a tenth of
-        its entries, or go back to an earlier day, another person than its importer must do this.
+        its entries, counting expired and renamed entries and earlier cuts that only one person
+        approved, or go back to an earlier day, another person than its importer must do this.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -2330,8 +2335,9 @@ paths:
       tags: [screening]
       summary: Put the version before back into force
       description: |
-        If more than a tenth of the entries would be in force no more, another person than who has
-        activated the version must do this. If there was no version before, none is in force.
+        If there was no version before, none is in force afterwards. An undo that would drop more
+        than a tenth of the list needs four eyes: the first request records a proposal (`undo`) and
+        is answered with 409 `second-person`; the same request from another person carries it out.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -2711,6 +2717,7 @@ components:
     SubjectID: {name: subject, in: path, required: true, schema: {type: string, maxLength: 64}}
     SessionID: {name: session, in: path, required: true, schema: {type: string, maxLength: 64}}
     SlotName: {name: slot, in: path, required: true, schema: {$ref: "#/components/schemas/Slot"}}
+    Until: {name: until, in: query, description: "What to wait for. `decided`, the default, ends with the rules' decision, which may be `review`. `final` also waits for a reviewer's decision", schema: {$ref: "#/components/schemas/WaitUntil"}, example: final}
     Wait: {name: wait, in: query, description: "How long to wait for the decision, at most 30s: a number with `s` or `ms`", schema: {type: string, maxLength: 16, pattern: "^[0-9]+(\\.[0-9]+)?m?s$"}, example: 10s}
     Cursor: {name: cursor, in: query, description: "`next` from the previous page", schema: {type: string, maxLength: 128}}
     Limit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 200}}
@@ -3771,6 +3778,14 @@ components:
         list: {type: string, maxLength: 64, pattern: "^[a-z0-9-]+$", description: "Its name, if it does not follow from the files: `ofac-sdn`, `un`, `pep`"}
         sha256: {type: string, maxLength: 1024, description: "Published SHA-256 of the files, in hexadecimal, with spaces between them: each file must have one"}
         file: {type: array, maxItems: 8, items: {type: string, format: binary}}
+    WaitUntil: {type: string, enum: [decided, final]}
+    ListUndo:
+      type: object
+      description: An undo that one person has proposed. It takes effect when another person sends the same request.
+      required: [proposed_by, proposed_at]
+      properties:
+        proposed_by: {type: string}
+        proposed_at: {type: string, format: date-time}
     ListChoice:
       type: object
       additionalProperties: false
@@ -3788,6 +3803,7 @@ components:
         active: {$ref: "#/components/schemas/ListVersion"}
         waiting: {$ref: "#/components/schemas/ListVersion"}
         before: {$ref: "#/components/schemas/ListVersion"}
+        undo: {$ref: "#/components/schemas/ListUndo"}
         left_out: {type: boolean, description: "True if a version is in force and nobody is compared with it, because the settings leave it out"}
         changes: {type: array, items: {$ref: "#/components/schemas/ListChange"}, description: "What the waiting version would change, at most 200 entries; only for one list"}
         forecast: {$ref: "#/components/schemas/ListForecast"}

@@ -66,6 +66,7 @@ const (
 	NotClaimed      Kind = "case-not-claimed"
 	CaseClosed      Kind = "case-closed"
 	SecondPerson    Kind = "second-person"
+	NotScreened     Kind = "not-screened"
 	OnHold          Kind = "on-hold"
 	NoProposal      Kind = "no-proposal"
 	ProposalPending Kind = "proposal-pending"
@@ -126,6 +127,7 @@ var kinds = map[Kind]struct {
 	NotClaimed:      {409, "The case is not claimed by you", "claim the case first, and again every few minutes while you work on it"},
 	CaseClosed:      {409, "The case does not accept this now", "read the case: its state says what it waits for"},
 	SecondPerson:    {409, "A second person must decide", "leave the case to another person"},
+	NotScreened:     {409, "The customer was not screened", "enter the name, date of birth and document number in the case, then decide it"},
 	OnHold:          {409, "A legal hold forbids it", "lift the hold first; 'gatehouse hold list' shows all"},
 	NoProposal:      {409, "There is no such proposal", "look at the current proposal with 'gatehouse retention show'"},
 	ProposalPending: {409, "A change of the retention periods is pending", "wait until it takes effect, or withdraw it"},

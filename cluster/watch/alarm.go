@@ -30,11 +30,17 @@ const (
 	Carded    Kind = "device_failed"
 	Outdated  Kind = "list_stale"
 	Unerased  Kind = "erasure_late"
+
+	CommandFault       Kind = "command_fault"
+	TaskParked         Kind = "task_parked"
+	ApproversRelated   Kind = "approvers_related"
+	RescreeningStalled Kind = "rescreening_stalled"
 )
 
 // Kinds there are.
 func Kinds() []Kind {
-	return []Kind{Stalled, Full, Late, Unlisted, Growing, Kept, Skewed, Differs, Undecided, Expiring, Copied, Forgetful, Unsaved, Undrilled, Carded, Outdated, Unerased}
+	return []Kind{Stalled, Full, Late, Unlisted, Growing, Kept, Skewed, Differs, Undecided, Expiring, Copied, Forgetful, Unsaved, Undrilled, Carded, Outdated, Unerased,
+		CommandFault, TaskParked, ApproversRelated, RescreeningStalled}
 }
 
 // Alarm was raised, or has ended.
@@ -81,6 +87,14 @@ func (k Kind) Wrong() string {
 		return "The latest files of a screening list were imported more than two days ago. Who was listed since is not found. After 14 days, every customer goes to review."
 	case Unerased:
 		return "An erasure is not finished a day after it was asked for. Nobody can read the person's data in the cluster, but old copies may still be opened, or a node still has some of it on its disk."
+	case CommandFault:
+		return "A request ran into a defect in this release's rules within the last week. Every node refused it, nothing was changed, and the cluster continues."
+	case TaskParked:
+		return "A scheduled task, such as an expiry or the rest of an erasure, ran into a defect in this release's rules. It is retried daily; all other tasks continue. A parked erasure is not complete."
+	case ApproversRelated:
+		return "Within the last day, a four-eyes approval was given by two new credentials that the same person created. That is normal for a new team, but one person could hold both."
+	case RescreeningStalled:
+		return "The rescreening of existing customers against a changed list makes no progress, or had to skip customers. A newly listed customer may not have been found."
 	}
 	return ""
 }
@@ -122,6 +136,14 @@ func (k Kind) Next() string {
 		return "Import the publisher's latest files every day, also if nothing has changed: 'gatehouse lists import'. 'gatehouse lists status' shows each list."
 	case Unerased:
 		return "Bring back the nodes that are named here, or unseal them: they do what is left by themselves. Remove one that will not come back ('gatehouse cluster remove NODE') and wipe its disk."
+	case CommandFault:
+		return "If 'gatehouse cluster status' offers it, run 'gatehouse cluster finalise', which activates corrected rules, and repeat the request. Otherwise send the vendor a support bundle."
+	case TaskParked:
+		return "If 'gatehouse cluster status' offers it, run 'gatehouse cluster finalise': it repairs known defects and retries the task at once. Otherwise send the vendor a support bundle, and tell your data protection officer if an erasure is named."
+	case ApproversRelated:
+		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such pairs in its settings."
+	case RescreeningStalled:
+		return "'gatehouse lists status' names the list, and the leader's log has the cause. Check that the leader is unsealed. If the cause is a list entry, correct it and import the list again."
 	}
 	return ""
 }

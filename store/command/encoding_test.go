@@ -124,6 +124,8 @@ func TestVersionOfATypeThatIsNew(t *testing.T) {
 	for _, typ := range types() {
 		want := uint32(1)
 		switch {
+		case typ == command.Type_ENTER_IDENTITY:
+			want = 5
 		case typ > command.Type_CHANGE_AUTHORITY:
 			want = 4
 		case typ > command.Type_REASSIGN:

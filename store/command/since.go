@@ -12,7 +12,7 @@ import (
 
 // Version of the commands that this program understands. A cluster uses those
 // of its active version, which all its members understand.
-const Version = 4
+const Version = 5
 
 // since is the version that brought what version 1 did not have: an action of an event
 // (audit.Action), or a field ("Session.batch"). All that is new is listed here, and a
@@ -50,6 +50,7 @@ var since = map[any]uint32{
 	audit.ScreeningJudge:           4,
 	"Subject.erased_index":         4,
 	"Tenant.key_ns":                4,
+	"DecideCase.screened":          5,
 }
 
 // ErrNewer than the active version: a member may not know it.

@@ -144,7 +144,7 @@ func TestNewsWaits(t *testing.T) {
 	if _, err := command.Fit(c, command.Version); err != nil {
 		t.Error(err)
 	}
-	if got, err := command.Fit(full(command.Type_START_EPOCH), before); !errors.Is(err, command.ErrNewer) {
+	if got, err := command.Fit(full(command.Type_ENTER_IDENTITY), before); !errors.Is(err, command.ErrNewer) {
 		t.Errorf("a new type: %v, %v", got, err)
 	}
 }

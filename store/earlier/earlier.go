@@ -14,7 +14,8 @@ import (
 const (
 	Version1 = "4de6c69" // it kept Raft's log in one file
 	Version2 = "5451689"
-	Version3 = "5f62412" // the first that was released
+	Version3 = "5f62412" // the first that was released, as 0.2.0
+	Version4 = "c3a82fd" // 0.3.0
 )
 
 // Source of a commit, or some paths of it, is written to a directory. The test is one

@@ -98,6 +98,8 @@ func (a *apply) dispatch(payload proto.Message) error {
 		return a.reopenCase(p)
 	case *command.RetakeCase:
 		return a.retakeCase(p)
+	case *command.EnterIdentity:
+		return a.enterIdentity(p)
 	case *command.Return:
 		return a.giveBack(p)
 	case *command.Fail:

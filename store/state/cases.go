@@ -34,6 +34,7 @@ const (
 	StepEscalate = "escalate"
 	StepReopen   = "reopen"
 	StepRetake   = "retake"
+	StepIdentify = "identify" // its note has the name, date of birth and number that were typed
 )
 
 const (

@@ -115,7 +115,7 @@ func (a *apply) raiseHit(h *command.Raised, p *command.RepeatScreening, event st
 		return false, err
 	}
 	if s.State == InReview {
-		return true, a.remark(s, p)
+		return true, a.addReason(s.Id, p.Reason, p.Triage)
 	}
 	if err := a.reconsider(s); err != nil {
 		return false, err
@@ -133,17 +133,17 @@ func (a *apply) raiseHit(h *command.Raised, p *command.RepeatScreening, event st
 	return true, a.announce(s)
 }
 
-// remark on a case that there is: it has one reason more.
-func (a *apply) remark(s *command.Session, p *command.RepeatScreening) error {
-	c, err := a.caseOf(s.Id)
+// addReason gives an existing case one more reason, and raises its urgency to match.
+func (a *apply) addReason(session, reason string, t *command.Triage) error {
+	c, err := a.caseOf(session)
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(c.Reasons, p.Reason) {
-		c.Reasons = append(c.Reasons, p.Reason)
+	if !slices.Contains(c.Reasons, reason) {
+		c.Reasons = append(c.Reasons, reason)
 	}
-	c.Triage.Second = c.Triage.Second || p.Triage.GetSecond()
-	if err := a.hasten(c, p.Triage); err != nil {
+	c.Triage.Second = c.Triage.Second || t.GetSecond()
+	if err := a.hasten(c, t); err != nil {
 		return err
 	}
 	return a.saveCase(c)

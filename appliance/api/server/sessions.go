@@ -373,7 +373,7 @@ func (s *server) await(r *http.Request, c access.Caller, id string, d time.Durat
 	return found, err
 }
 
-func (s *server) StreamSession(w http.ResponseWriter, r *http.Request, id api.SessionID) {
+func (s *server) StreamSession(w http.ResponseWriter, r *http.Request, id api.SessionID, _ api.StreamSessionParams) {
 	s.handle(w, r, func(c access.Caller) error {
 		changed, stop := s.Sessions.Jobs.Watch(id)
 		defer stop()

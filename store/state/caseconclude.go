@@ -1,0 +1,63 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/command"
+)
+
+// conclude a session as people have decided. Who is approved is a customer from now on.
+func (a *apply) conclude(c *command.Case, outcome string) error {
+	k := key(c.Tenant, c.Session)
+	s, err := load[command.Session](a, sessions, k)
+	if err != nil {
+		return corrupt(sessions, k, err)
+	}
+	if outcome == Approved {
+		if err := a.accept(s); err != nil {
+			return err
+		}
+	}
+	if err := a.leave(c); err != nil {
+		return err
+	}
+	c.State = CaseDecided
+	a.noMore(s)
+	s.State, s.Outcome, s.FinishedNs = outcome, outcome, a.ProposedAtNs
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	if err := a.saveCase(c); err != nil {
+		return err
+	}
+	return a.announce(s)
+}
+
+// accept enrols an applicant's face among the customers, where it is still there.
+func (a *apply) accept(s *command.Session) error {
+	t, err := load[command.Template](a, templates, key(a.Tenant, s.Id))
+	if errors.Is(err, ErrNotFound) || err == nil && t.Enrolled < firstApplicant {
+		return nil // its time was over; or it is not sorted yet, and stays where it is
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.unenrol(a.Tenant, s.Id); err != nil {
+		return err
+	}
+	t.UntilNs = 0
+	return a.enrol(InSubjects, s.Subject, t)
+}
+
+// reconsider makes a customer an applicant again.
+func (a *apply) reconsider(s *command.Session) error {
+	t, err := load[command.Template](a, templates, key(a.Tenant, s.Id))
+	if errors.Is(err, ErrNotFound) || err == nil && t.Enrolled >= firstApplicant {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.unenrol(a.Tenant, s.Id); err != nil {
+		return err
+	}
+	return a.applicant(a.Tenant, s.Subject, t, a.ProposedAtNs+int64(ApplicantsFor), 0)
+}

@@ -1,0 +1,50 @@
+package state
+
+import "gatehouse/store/command"
+
+// sinceScreenedApproval is the version from which the state machine itself refuses to
+// approve a case whose name was not screened.
+const sinceScreenedApproval = 5
+
+// enterIdentity records the identity that the holder of a case has typed, so that it is
+// screened now and again whenever a list changes. A hit can move the case to compliance,
+// which ends the holder's claim.
+func (a *apply) enterIdentity(p *command.EnterIdentity) error {
+	c, err := a.held(p.Session)
+	if err != nil {
+		return err
+	}
+	if len(p.Identity) == 0 || len(p.Typed) == 0 || p.Screened == nil || (p.Triage == nil) != (p.Reason == "") {
+		return refuse(Malformed)
+	}
+	if len(c.Steps) >= maxSteps {
+		return refuse(TooManySteps)
+	}
+	if err := a.screened(p.Screened); err != nil {
+		return err
+	}
+	if err := a.store(identities, key(a.Tenant, c.Session), &command.Identity{Sealed: p.Identity}); err != nil {
+		return err
+	}
+	a.step(c, &command.Step{Action: StepIdentify, Note: p.Typed})
+	if err := a.saveCase(c); err != nil || p.Triage == nil {
+		return err
+	}
+	return a.addReason(c.Session, p.Reason, p.Triage)
+}
+
+// requireScreened refuses an approval unless the name was compared with the active version
+// of every list that applies. Without such a list, no name is needed.
+func (a *apply) requireScreened(with *command.Screened) error {
+	if !a.knows(sinceScreenedApproval) {
+		return nil
+	}
+	if with != nil {
+		return a.screened(with)
+	}
+	err := a.screened(&command.Screened{})
+	if err == refuse(ScreenAgain) {
+		return refuse(NotScreened)
+	}
+	return err
+}
