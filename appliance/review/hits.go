@@ -42,16 +42,3 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of, list, entry, j
 	hits[i].Judged = judgement
 	return r, nil
 }
-
-// cleared: nobody is approved whom a list could name, until somebody has said that it does
-// not.
-func (s *Service) cleared(ctx context.Context, tenant, session string) error {
-	r, err := s.sessions.Screened(ctx, tenant, session)
-	if err == nil && r != nil && r.Missing == screen.Unloaded {
-		return problem.New(problem.Unavailable, "the screening lists could not be loaded, so nobody can be approved now").To("try again in a minute; the node's log has the cause")
-	}
-	if err != nil || r == nil || r.Alerts() == 0 {
-		return err
-	}
-	return problem.New(problem.CaseClosed, "a screening list could name this person").To("say of each entry whether it is somebody else; if it is this person, reject the case")
-}

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/access"
 	"gatehouse/appliance/act"
 	"gatehouse/appliance/problem"
+	"gatehouse/appliance/session"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -81,18 +82,21 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 	if err != nil {
 		return nil, err
 	}
-	if d.Outcome == state.Approved {
-		if err := s.cleared(ctx, c.Tenant, row.Session); err != nil {
+	for {
+		p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason}
+		if d.Outcome == state.Approved {
+			if p.Screened, err = s.sessions.Cleared(ctx, c.Tenant, row.Session); err != nil {
+				return nil, err
+			}
+		}
+		e := event(c, audit.ReviewDecide, row)
+		if p.Note, err = s.note(e, row, d.Note, audit.Opening{Field: "outcome", Value: d.Outcome}, audit.Opening{Field: "reason", Value: d.Reason}); err != nil {
 			return nil, err
 		}
+		if out, err := s.do(ctx, c, of, command.Type_DECIDE_CASE, p, idem, e); !session.ListsChanged(err) {
+			return out, err
+		}
 	}
-	e := event(c, audit.ReviewDecide, row)
-	note, err := s.note(e, row, d.Note, audit.Opening{Field: "outcome", Value: d.Outcome}, audit.Opening{Field: "reason", Value: d.Reason})
-	if err != nil {
-		return nil, err
-	}
-	p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason, Note: note}
-	return s.do(ctx, c, of, command.Type_DECIDE_CASE, p, idem, e)
 }
 
 // Escalate a case that the caller has claimed to compliance.

@@ -26,10 +26,16 @@ type Result struct {
 	// Missing says why names could not be compared with all that they have to be; empty: they
 	// were.
 	Missing string `json:"missing,omitempty"`
+	// Current holds the list versions that the names of an open case were just compared with.
+	// An approval must present them to the state machine. It is nil if there is no name.
+	Current *command.Screened `json:"-"`
 }
 
-// Unloaded is what is Missing where the trouble is this node's.
-const Unloaded = "the lists could not be loaded"
+// Values of Result.Missing that block an approval.
+const (
+	Unloaded = "the lists could not be loaded"
+	NoName   = "no name was read"
+)
 
 // Source is a list that was asked.
 type Source struct {
@@ -136,7 +142,7 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 		return r, nil
 	}
 	if len(q.Names) == 0 {
-		r.Missing = "no name was read"
+		r.Missing = NoName
 		return r, nil
 	}
 	shelf, err := s.library.of(ctx, tenant, lists)

@@ -209,13 +209,21 @@ func (s *Service) standIn(ctx context.Context, row *command.Session, outcome str
 		e.Subject, e.Facts = row.Subject, map[string]string{"session": row.Id}
 		return e
 	}
-	claim := &command.ClaimCase{Session: row.Id, Desks: []string{state.DeskReview, state.DeskCompliance}}
-	_, err := s.Propose(ctx, c, command.Type_CLAIM_CASE, claim, nil, event(audit.ReviewClaim))
-	if err == nil {
-		_, err = s.Propose(ctx, c, command.Type_DECIDE_CASE, &command.DecideCase{Session: row.Id, Outcome: outcome, Reason: "test"}, nil, event(audit.ReviewDecide))
+	vote := &command.DecideCase{Session: row.Id, Outcome: outcome, Reason: "test"}
+	var err error
+	if outcome == state.Approved {
+		vote.Screened, err = s.Cleared(ctx, row.Tenant, row.Id)
 	}
+	if err == nil {
+		claim := &command.ClaimCase{Session: row.Id, Desks: []string{state.DeskReview, state.DeskCompliance}}
+		_, err = s.Propose(ctx, c, command.Type_CLAIM_CASE, claim, nil, event(audit.ReviewClaim))
+	}
+	if err == nil {
+		_, err = s.Propose(ctx, c, command.Type_DECIDE_CASE, vote, nil, event(audit.ReviewDecide))
+	}
+	// A person has the case, has decided it or must clear its screening, or the customer was erased.
 	var p *problem.Problem
-	if errors.As(err, &p) && p.Kind.Status() < 500 { // somebody works on the case or has decided it, or the person was erased
+	if errors.As(err, &p) && p.Kind.Status() < 500 || ListsChanged(err) {
 		return nil
 	}
 	if err != nil {

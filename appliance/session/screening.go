@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 
+	"gatehouse/appliance/act"
 	"gatehouse/appliance/decide"
+	"gatehouse/appliance/problem"
 	"gatehouse/appliance/screen"
 	"gatehouse/appliance/screen/match"
 	"gatehouse/appliance/verify"
@@ -71,10 +73,38 @@ func (s *Service) hits(ctx context.Context, row *command.Session, u *keys.Subjec
 		}
 		if now != nil {
 			all = cmp.Or(all, &screen.Result{Names: now.Names, Lists: now.Lists}).With(now.Hits...)
-			all.Missing = now.Missing
+			if all.Missing = now.Missing; len(now.Names) > 0 {
+				all.Current = now.Versions()
+			}
 		}
 	}
 	return all, s.Screening.Judged(row.Tenant, row.Subject, all)
+}
+
+// Cleared checks that screening allows the approval of a session in review, and returns the
+// list versions that the approval must name. While a list is active, the session needs a
+// name, and each of its alerts must have been judged a false positive.
+func (s *Service) Cleared(ctx context.Context, tenant, session string) (*command.Screened, error) {
+	if err := s.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	r, err := s.Screened(ctx, tenant, session)
+	switch {
+	case err != nil || r == nil:
+		return nil, err
+	case r.Missing == screen.Unloaded:
+		return nil, problem.New(problem.Unavailable, "the screening lists could not be loaded, so nobody can be approved now").To("try again in a minute; the node's log has the cause")
+	case r.Alerts() > 0:
+		return nil, problem.New(problem.CaseClosed, "a screening list could name this person").To("say of each entry whether it is somebody else; if it is this person, reject the case")
+	}
+	return r.Current, nil
+}
+
+// ListsChanged reports whether a command was refused because a list was activated after its
+// name had been screened. The caller screens the name again and retries.
+func ListsChanged(err error) bool {
+	var r act.Refused
+	return errors.As(err, &r) && r.Refusal == state.ScreenAgain
 }
 
 // HitTriage says how a tenant wants hits on its lists decided.

@@ -43,8 +43,7 @@ const suspected = 16
 func (s *Service) Work(ctx context.Context, j jobs.Job) error {
 	for {
 		// Screening lists change a few times a day: it is not worth keeping what was measured.
-		err := s.work(ctx, j)
-		if r := (act.Refused{}); !errors.As(err, &r) || r.Refusal != state.ScreenAgain {
+		if err := s.work(ctx, j); !ListsChanged(err) {
 			return err
 		}
 	}
