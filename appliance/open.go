@@ -208,7 +208,7 @@ func (n *Node) openStores(ctx context.Context) (err error) {
 		start = cluster.Join
 	}
 	n.raft, err = cluster.Open(ctx, cluster.Config{Dir: dir, Cluster: n.cluster, ID: n.acts.Node, State: n.state, Log: n.Log, Port: n.port,
-		Address: n.Peer, Moved: n.directory.Heard,
+		Address: n.Peer, Moved: n.directory.Heard, AppliedBy: n.appliedBy,
 		Committed: n.metrics.Commit, Applied: n.applied, Replaced: n.replaced}, start)
 	n.acts.Cluster = n.raft
 	return err

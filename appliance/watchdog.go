@@ -103,6 +103,7 @@ func (n *Node) compare(ctx context.Context) {
 				n.watch.Set(watch.Unerased, late != "", late)
 			}
 		}
+		n.watchFaults()
 		copied, where := n.raft.Copied(), ""
 		if copied != nil {
 			where = fmt.Sprintf("a copy of %s was started at %s", copied.Node, copied.Address)
@@ -121,7 +122,11 @@ func (n *Node) compare(ctx context.Context) {
 		v := watch.Compare(n.state.Marks(), others, len(voters))
 		detail := fmt.Sprintf("at entry %d, with %v", v.Index, v.Nodes)
 		n.watch.Set(watch.Differs, v.Outcome == watch.Others || v.Outcome == watch.Minority, detail)
-		n.watch.Set(watch.Undecided, v.Outcome == watch.Tie, detail)
+		if waits := n.raft.UndecidedFault(); waits != 0 {
+			n.watch.Set(watch.Undecided, true, fmt.Sprintf("the rules have failed on entry %d, and too few nodes say whether theirs did", waits))
+		} else {
+			n.watch.Set(watch.Undecided, v.Outcome == watch.Tie, detail)
+		}
 		if v.Outcome == watch.Minority {
 			n.stop(errors.Join(fmt.Errorf("%w: %s", watch.ErrDiffers, detail), n.quarantine(detail)))
 			return

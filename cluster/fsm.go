@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"sync"
 
@@ -15,9 +17,14 @@ import (
 type fsm struct {
 	state    *state.State
 	stop     func(error)
+	confirm  func(*state.Fault) error
 	applied  func([]*command.Answer)
 	replaced func()
 	writes   *underWay
+
+	// abandoned is set if the node closes while a fault is undecided. Raft takes that entry
+	// for applied, so no later one may be, and no snapshot may be taken.
+	abandoned bool
 
 	mu    sync.Mutex
 	moved chan struct{} // closed when more is applied
@@ -25,8 +32,8 @@ type fsm struct {
 
 var _ raft.BatchingFSM = (*fsm)(nil)
 
-func newFSM(c Config, stop func(error), writes *underWay) *fsm {
-	f := &fsm{state: c.State, stop: stop, applied: c.Applied, replaced: c.Replaced, writes: writes, moved: make(chan struct{})}
+func newFSM(c Config, stop func(error), confirm func(*state.Fault) error, writes *underWay) *fsm {
+	f := &fsm{state: c.State, stop: stop, confirm: confirm, applied: c.Applied, replaced: c.Replaced, writes: writes, moved: make(chan struct{})}
 	if f.applied == nil {
 		f.applied = func([]*command.Answer) {}
 	}
@@ -45,10 +52,7 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 			entries, place = append(entries, state.Entry{Index: l.Index, Term: l.Term, Data: l.Data}), append(place, i)
 		}
 	}
-	answers, err := f.state.Apply(entries)
-	if err != nil {
-		f.stop(err)
-	}
+	answers := f.apply(entries)
 	out := make([]any, len(logs))
 	for i, a := range answers {
 		if a != nil {
@@ -58,6 +62,34 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 	f.progress()
 	f.applied(answers)
 	return out
+}
+
+// apply applies the entries, and has the cluster confirm each fault among them first. The
+// state is not locked meanwhile, so this node can answer the same question of the others.
+func (f *fsm) apply(entries []state.Entry) []*command.Answer {
+	answers := make([]*command.Answer, len(entries))
+	for !f.abandoned {
+		more, err := f.state.Apply(entries) // it skips those that an earlier round has applied
+		for i, a := range more {
+			answers[i] = cmp.Or(answers[i], a)
+		}
+		var fault *state.Fault
+		if errors.As(err, &fault) {
+			f.progress()
+			err = f.confirm(fault)
+		}
+		switch {
+		case errors.Is(err, errClosing):
+			f.abandoned = true
+		case err != nil:
+			f.stop(err)
+		case fault == nil:
+			return answers
+		default:
+			f.state.Accept(fault)
+		}
+	}
+	return answers
 }
 
 // progress wakes those who wait for an entry.

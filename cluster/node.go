@@ -72,6 +72,9 @@ type Config struct {
 	// Replaced is told that the state is another node's now, with more in it
 	// than Applied was told; may be nil.
 	Replaced func()
+	// AppliedBy returns the last entry that a member is known to have applied. It is
+	// asked only about members of releases that cannot say more; may be nil.
+	AppliedBy func(node string) uint64
 	// Slack is how many times the usual time members leave each other before they
 	// miss one; 0: once. For machines that are not theirs alone.
 	Slack int
@@ -102,6 +105,12 @@ type Node struct {
 	ended  chan struct{} // closed by stop and by Close: nothing is answered any more
 	end    sync.Once
 	writes *underWay
+
+	closing   chan struct{} // closed by Close, before it waits for Raft
+	close     sync.Once
+	fault     atomic.Pointer[state.Fault] // the last that this node has had
+	undecided atomic.Uint64               // see UndecidedFault
+	inspected time.Time                   // by inspectAlone
 
 	snapshots *snapshots
 	promises  *promises
@@ -166,8 +175,9 @@ func newNode(c Config, log store) *Node {
 	if c.rpc == 0 {
 		c.rpc = rpcTime
 	}
-	n := &Node{config: c, store: log, fatal: make(chan error, 1), ended: make(chan struct{}), run: rand.Text(), begun: make(chan struct{}), writes: newUnderWay()}
-	n.fsm = newFSM(c, n.stop, n.writes)
+	n := &Node{config: c, store: log, fatal: make(chan error, 1), ended: make(chan struct{}), run: rand.Text(), begun: make(chan struct{}), writes: newUnderWay(),
+		closing: make(chan struct{})}
+	n.fsm = newFSM(c, n.stop, n.confirmFault, n.writes)
 	return n
 }
 
@@ -394,6 +404,7 @@ func (n *Node) Status() Status {
 // After a broken promise Raft cannot be waited for: its files stay open until
 // the process ends.
 func (n *Node) Close() error {
+	n.close.Do(func() { close(n.closing) })
 	var stopped error
 	if n.raft != nil {
 		done := make(chan error, 1)

@@ -250,6 +250,7 @@ func (n *Node) Handle(mux *http.ServeMux) {
 		had, _ := n.promises.behind()
 		answer(w, fmt.Append(nil, max(had.Term, n.raft.CurrentTerm())), nil)
 	})
+	mux.HandleFunc("GET "+faultPath, n.serveFault)
 	mux.HandleFunc("POST "+meetPath, n.serveMeet)
 	mux.HandleFunc("GET "+runPath, func(w http.ResponseWriter, _ *http.Request) { answer(w, []byte(n.run), nil) })
 	mux.HandleFunc("GET "+readPath, func(w http.ResponseWriter, r *http.Request) {

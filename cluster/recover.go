@@ -262,7 +262,7 @@ func (s *stopped) replay(st *state.State) error {
 				batch = append(batch, state.Entry{Index: e.Index, Term: e.Term, Data: e.Data})
 			}
 		}
-		if _, err := st.Apply(batch); err != nil {
+		if err := st.Replay(batch); err != nil {
 			return err
 		}
 	}

@@ -33,6 +33,9 @@ const (
 
 // Snapshot commits the state: Raft may then forget the entries that it holds.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
+	if f.abandoned {
+		return nil, errClosing
+	}
 	if err := f.state.Commit(); err != nil {
 		f.stop(fmt.Errorf("%w: %w", ErrDisk, err))
 	}

@@ -196,7 +196,7 @@ func (a *Archive) stopIn(ctx context.Context, p part, s *state.State, past uint6
 func (a *Archive) apply(ctx context.Context, p part, s *state.State, past uint64) error {
 	var batch []state.Entry
 	flush := func() error {
-		_, err := s.Apply(batch)
+		err := s.Replay(batch) // the hash at the end of the part proves that the cluster had the same faults
 		batch = batch[:0]
 		return err
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"gatehouse/store/audit"
@@ -41,9 +42,15 @@ func enrolledIn(number uint64) table {
 	return enrolments
 }
 
-// applicant enrols a face as the n-th of this entry, until the clock of the commands
-// shows a time.
+// applicant enrols a face among the applicants until a time. Under version 4 the caller says
+// which face of the entry it is, and two can get the same number. The corrected rules count.
 func (a *apply) applicant(tenant, subject string, t *command.Template, until int64, n int) error {
+	if a.corrected {
+		if n = a.applicants; n >= perEntry {
+			return fmt.Errorf("the entry enrols more than %d applicants", perEntry)
+		}
+		a.applicants++
+	}
 	t.Enrolled, t.UntilNs = applicantNumber(a.entry.Index, n), until
 	if err := a.store(templates, key(tenant, t.Session), t); err != nil {
 		return err
@@ -55,6 +62,10 @@ func (a *apply) applicant(tenant, subject string, t *command.Template, until int
 func faceDeadline(tenant string, t *command.Template) []byte {
 	return deadline(t.UntilNs, faceOver, &command.Session{Tenant: tenant, Id: t.Session})
 }
+
+// undecidedCase reports whether people may still approve a session. Its face is kept until
+// they have decided, however long that takes: otherwise the customer would have none.
+func undecidedCase(s *command.Session) bool { return s.State == InReview || AskedAgain(s) }
 
 // forgetFace of an applicant whose time is over.
 func (a *apply) forgetFace(s *command.Session, e *command.Event) error {

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -27,10 +28,19 @@ type apply struct {
 	entry    Entry
 	answer   *command.Answer
 	segments *segment.Store
-	room     int    // for what of people this entry may still delete
-	linked   int    // subjects that it has erased with another
-	outlives uint64 // events of what has outlived its time
-	even     bool   // the clock has gone on evenly
+	counters
+	even  bool  // the clock has gone on evenly
+	fault error // the first that a task of this TICK had
+}
+
+// counters holds what an entry has used up so far.
+type counters struct {
+	room       int    // for what of people this entry may still delete
+	linked     int    // subjects that it has erased with another
+	outlives   uint64 // events of what has outlived its time
+	eventIDs   uint64 // derived
+	applicants int    // enrolled
+	enrolled   bool   // a customer or a blocked face, whose number is the entry's index
 }
 
 func (a *apply) run(payload proto.Message) error {
@@ -44,7 +54,10 @@ func (a *apply) run(payload proto.Message) error {
 	if !a.knows(command.Since(a.Type)) && a.Type != command.Type_START_EPOCH {
 		return refuse(VersionUnsupported)
 	}
-	a.room = a.deletable()
+	if !a.knows(inParts) {
+		a.room = math.MaxInt
+	}
+	a.corrected = a.knows(sinceCorrected)
 	if err := a.dispatch(payload); err != nil {
 		return err
 	}
@@ -372,8 +385,14 @@ func (a *apply) recordRefusal(code Refusal) error {
 	return err
 }
 
-// derived makes the id of an event that the state machine writes by itself.
+// derived makes the id of an event that the state machine writes by itself. Up to version
+// 4 the caller numbers the event within the entry. The corrected rules count instead, so
+// that no two events can get the same id.
 func (a *apply) derived(n uint64) string {
+	if a.corrected {
+		n = a.eventIDs
+		a.eventIDs++
+	}
 	sum := sha256.Sum256([]byte(a.Id + number(a.entry.Index) + number(n)))
 	return fmt.Sprintf("evt_%x", sum[:16])
 }

@@ -42,7 +42,7 @@ func (a *apply) block(p *command.Block) error {
 	}
 	a.limit(t, b.Id)
 	a.answer.Id = b.Id
-	return a.enrol(InBlocklist, u.Id, p.Template)
+	return a.enrol(a.Tenant, InBlocklist, u.Id, p.Template)
 }
 
 // source checks the session that a blocked face is from: of an erased one

@@ -14,9 +14,12 @@ func (a *apply) conclude(c *command.Case, outcome string) error {
 		return corrupt(sessions, k, err)
 	}
 	if outcome == Approved {
-		if err := a.accept(s); err != nil {
-			return err
-		}
+		err = a.accept(s)
+	} else if a.corrected {
+		err = a.renewDeadlines(s)
+	}
+	if err != nil {
+		return err
 	}
 	if err := a.leave(c); err != nil {
 		return err
@@ -33,31 +36,31 @@ func (a *apply) conclude(c *command.Case, outcome string) error {
 
 // accept enrols an applicant's face among the customers, where it is still there.
 func (a *apply) accept(s *command.Session) error {
-	t, err := load[command.Template](a, templates, key(a.Tenant, s.Id))
+	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Enrolled < firstApplicant {
 		return nil // its time was over; or it is not sorted yet, and stays where it is
 	}
 	if err != nil {
 		return err
 	}
-	if err := a.unenrol(a.Tenant, s.Id); err != nil {
+	if err := a.unenrol(s.Tenant, s.Id); err != nil {
 		return err
 	}
 	t.UntilNs = 0
-	return a.enrol(InSubjects, s.Subject, t)
+	return a.enrol(s.Tenant, InSubjects, s.Subject, t)
 }
 
 // reconsider makes a customer an applicant again.
 func (a *apply) reconsider(s *command.Session) error {
-	t, err := load[command.Template](a, templates, key(a.Tenant, s.Id))
+	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) || err == nil && t.Enrolled >= firstApplicant {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if err := a.unenrol(a.Tenant, s.Id); err != nil {
+	if err := a.unenrol(s.Tenant, s.Id); err != nil {
 		return err
 	}
-	return a.applicant(a.Tenant, s.Subject, t, a.ProposedAtNs+int64(ApplicantsFor), 0)
+	return a.applicant(s.Tenant, s.Subject, t, a.ProposedAtNs+int64(ApplicantsFor), 0)
 }

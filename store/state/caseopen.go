@@ -2,6 +2,8 @@ package state
 
 import (
 	"cmp"
+	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -44,7 +46,7 @@ func (a *apply) openCase(s *command.Session, t *command.Triage, event, why strin
 }
 
 // openOldCases of sessions that were in review when the version became active: a bounded
-// part of them with each entry. Nobody has said how urgent they are.
+// part of them with each entry. Version 4 gives them all the lowest priority.
 func (a *apply) openOldCases() error {
 	if !a.knows(sinceCases) {
 		return nil
@@ -56,13 +58,37 @@ func (a *apply) openOldCases() error {
 			return false, err
 		}
 		n++
-		e, err := a.openCase(s, nil, a.derived(oldCases+n), "")
+		var t *command.Triage
+		if a.corrected {
+			t = oldTriage(s.Reasons)
+		}
+		e, err := a.openCase(s, t, a.derived(oldCases+n), "")
 		if err != nil {
 			return false, err
 		}
 		_, err = a.append(s.Tenant, e)
 		return true, err
 	})
+}
+
+// oldTriage derives a case's triage from the reasons that 0.2.0 gave. Those sessions have no
+// proposer to supply one. It repeats the default rules of 0.3.0, and must never change: it is
+// part of the state's hash.
+func oldTriage(reasons []string) *command.Triage {
+	t := &command.Triage{Priority: lastPriority, Desk: DeskReview}
+	for _, code := range reasons {
+		family, _, _ := strings.Cut(code, ".")
+		switch {
+		case code == "blocklist.face":
+			t.Priority, t.Desk, t.Second = 1, DeskCompliance, true
+		case code == "duplicate.face":
+			t.Priority = min(t.Priority, 2)
+		case family == "document", family == "selfie", family == "liveness", family == "match":
+			t.Priority = min(t.Priority, 3)
+		}
+	}
+	t.WithinNs = int64([]time.Duration{5 * time.Minute, 30 * time.Minute, 4 * time.Hour, anyTime}[t.Priority-1])
+	return t
 }
 
 // oldCases is above what else is derived in one entry: an event for each deadline and log.

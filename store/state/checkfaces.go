@@ -46,7 +46,8 @@ func (c *check) customer(at, tenant string, s *command.Session, t *command.Templ
 			return err
 		}
 		u := peek[command.Subject](c, subjects, tenant, s.Subject)
-		return c.expect(c.get(deadlines, faceDeadline(tenant, t)) != nil || u != nil && sessionHeld(c, u, s.Id), "enrolment", at, "it is an applicant's and not due to be deleted")
+		keptForCase := undecidedCase(s) && number64(c, metaVersion) >= sinceCorrected
+		return c.expect(c.get(deadlines, faceDeadline(tenant, t)) != nil || keptForCase || excused(c, u, s.Id), "enrolment", at, "it is an applicant's and not due to be deleted")
 	}
 	return c.expect(s.State == Approved || !sorted(c), "enrolment", at, "its session was not approved, and it is a customer's")
 }

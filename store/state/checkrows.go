@@ -111,7 +111,7 @@ func (c *check) sessions(tenant string) error {
 			{(s.State == Submitted) == row(jobs, key(tenant, s.Id)), "it is submitted and no job, or the reverse"},
 			{(Awaited(s) != "") == row(awaited, key(tenant, s.Id)), "it is a test that nobody is to decide, or the reverse"},
 			{collecting(s) == row(deadlines, deadline(s.ExpiresNs, expiry, s)), "it is collecting evidence without a deadline, or the reverse"},
-			{s.State != Expired || len(s.Evidence) == 0 || row(deadlines, purgeRow(s)) || u != nil && sessionHeld(c, u, s.Id), "it has expired and its evidence is not due to be deleted"},
+			{s.State != Expired || len(s.Evidence) == 0 || row(deadlines, purgeRow(s)) || excused(c, u, s.Id), "it has expired and its evidence is not due to be deleted"},
 			{s.State != Erased || len(s.Evidence)+len(s.Metadata) == 0, "it was erased and has evidence or metadata"},
 			{described(s) && !slices.ContainsFunc(s.Pairs, func(m []byte) bool { return !row(metadata, pairRow(s, m)) }), "its metadata does not find it"},
 		} {
@@ -216,7 +216,9 @@ func (c *check) deadlines() error {
 		switch {
 		case parts[0] == moving:
 			ok = c.get(backlogs, key(parts[1], parts[2])) != nil
-		case parts[0] == keeping, parts[0] == erasing:
+		case parts[0] == keeping, parts[0] == rescheduling: // a load test's subject may go before its deadline
+			ok = c.get(subjects, key(parts[1], parts[2])) != nil || peek[command.Tenant](c, tenants, parts[1]).GetTest() == Load
+		case parts[0] == erasing:
 			ok = peek[command.Subject](c, subjects, parts[1], parts[2]) != nil
 		case parts[0] == shorter:
 			r := peek[command.Retention](c, retentions, parts[1])

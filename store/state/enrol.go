@@ -44,13 +44,27 @@ func whole(t *command.Template, id string) bool {
 	return t.GetSession() == id && t.GetModel() != "" && len(t.GetSealed()) > 0
 }
 
-// enrol the one template of this entry, whose index numbers the enrolment.
-func (a *apply) enrol(list, subject string, t *command.Template) error {
-	t.Enrolled = a.entry.Index
-	if err := a.store(templates, key(a.Tenant, t.Session), t); err != nil {
+// enrol enrols a customer or a blocked face. The entry's index numbers the enrolment, so an
+// entry can enrol only one.
+func (a *apply) enrol(tenant, list, subject string, t *command.Template) error {
+	if a.corrected && a.enrolled {
+		return errors.New("the entry enrols a second face under its index")
+	}
+	t.Enrolled, a.enrolled = a.entry.Index, true
+	if err := a.store(templates, key(tenant, t.Session), t); err != nil {
 		return err
 	}
-	return a.store(enrolments, key(a.Tenant, number(t.Enrolled)), &command.Enrolment{List: list, Id: t.Session, Subject: subject, Model: t.Model})
+	return a.store(enrolments, key(tenant, number(t.Enrolled)), &command.Enrolment{List: list, Id: t.Session, Subject: subject, Model: t.Model})
+}
+
+// enrolmentOf returns a template's enrolment, or nil if it is missing or another template's,
+// as version 4 can leave it.
+func (a *apply) enrolmentOf(tenant string, t *command.Template) (*command.Enrolment, error) {
+	e, err := load[command.Enrolment](a, enrolledIn(t.Enrolled), key(tenant, number(t.Enrolled)))
+	if errors.Is(err, ErrNotFound) || err == nil && e.Id != t.Session {
+		return nil, nil
+	}
+	return e, err
 }
 
 // unenrol deletes the template of a session or blocklist entry, where it has
@@ -64,14 +78,24 @@ func (a *apply) unenrol(tenant, id string) error {
 		return err
 	}
 	of, k := enrolledIn(t.Enrolled), key(tenant, number(t.Enrolled))
-	e, err := load[command.Enrolment](a, of, k)
+	var e *command.Enrolment
+	if a.corrected {
+		e, err = a.enrolmentOf(tenant, t)
+	} else {
+		e, err = load[command.Enrolment](a, of, k)
+	}
 	if err != nil {
 		return corrupt(of, k, err)
 	}
 	a.del(templates, key(tenant, id))
-	a.del(of, k)
+	if e != nil {
+		a.del(of, k)
+	}
 	if of == applicants {
 		a.del(deadlines, faceDeadline(tenant, t))
+	}
+	if e == nil { // no gallery has the face
+		return nil
 	}
 	e.Subject = ""
 	if a.knows(forgetsRemovals) {

@@ -2,7 +2,6 @@ package state
 
 import (
 	"errors"
-	"math"
 	"strconv"
 
 	"gatehouse/store/command"
@@ -17,14 +16,6 @@ const erasing = "erase"
 
 // perSession is about how many rows go with a session, or with a linked subject.
 const perSession = 16
-
-// deletable rows of people: so many may one entry delete, and the next ones others.
-func (a *apply) deletable() int {
-	if !a.knows(inParts) {
-		return math.MaxInt
-	}
-	return maxForgotten
-}
 
 // eraseSubject of a person: a blocklist entry's is ended by UNBLOCK alone.
 func (a *apply) eraseSubject(p *command.EraseSubject) error {

@@ -133,6 +133,10 @@ func (a *apply) endHold(tenant, object, event string) error {
 // lift a hold from a person or session: what should have been deleted meanwhile is due again.
 func (a *apply) lift(u *command.Subject, h *command.Hold) error {
 	a.del(holds, key(u.Tenant, personOf(u), h.Object))
+	if a.corrected {
+		return a.reschedule(u)
+	}
+	// Version 4 forgets whatever the entry has no room for.
 	return a.eachOf(u, func(subject string) error {
 		a.put(deadlines, keepRow(a.ProposedAtNs, u.Tenant, subject), nil)
 		ids, _ := a.some(bySubject, append(key(u.Tenant, subject), 0), "", a.room/perSession)

@@ -13,7 +13,7 @@ import (
 )
 
 // metaThen goes back with the tables that it is about.
-var metaThen = [][]byte{metaFormat, metaApplied, metaSorted, metaCases, metaUsage}
+var metaThen = [][]byte{metaFormat, metaApplied, metaSorted, metaCases, metaUsage, metaRepaired}
 
 const (
 	inheritAtOnce = 1024 // rows are looked at, then changed
@@ -87,9 +87,10 @@ func (h *heir) passing(subject []byte) bool {
 	return err == nil && (u.List != "" || t.Test == Load)
 }
 
-// apply is a change that no command makes.
+// apply is a change that no command makes. No other node repeats it, so it follows the
+// corrected rules whatever the active version is.
 func (h *heir) apply(tenant string) *apply {
-	return &apply{tx: tx{rows: h.rows}, entry: Entry{Index: h.index, Term: h.term}, answer: &command.Answer{}, segments: h.segments, room: math.MaxInt,
+	return &apply{tx: tx{rows: h.rows, corrected: true}, entry: Entry{Index: h.index, Term: h.term}, answer: &command.Answer{}, segments: h.segments, counters: counters{room: math.MaxInt},
 		Command: &command.Command{Id: "restore", Tenant: tenant, ProposedAtNs: int64(number64(h.now, metaTime))}}
 }
 
@@ -355,23 +356,42 @@ func (h *heir) holds() error {
 		}
 		return errors.Join(err, h.write(&a.tx))
 	})
+	if err != nil {
+		return err
+	}
 	h.now.scan(holds, nil, nil, func(k, _ []byte) bool {
 		var now *command.Hold
 		if now, err = load[command.Hold](h.now, holds, k); err != nil {
 			return false
 		}
-		a := h.apply(now.Tenant)
-		u, object, gone := heldBy(a, now.Tenant, now.Object)
-		if errors.Is(gone, ErrNotFound) { // it is of later
-			return true
+		// Subjects that are one person today may have been several then: each gets the hold.
+		for _, id := range linked(h.now, now.Tenant, now.Object) {
+			if err = h.hold(proto.CloneOf(now), id); err != nil {
+				return false
+			}
 		}
-		if now.Object = object; now.UntilNs != 0 {
-			a.put(deadlines, holdEnd(now), nil)
-		}
-		err = errors.Join(gone, a.store(holds, key(now.Tenant, personOf(u), object), now), h.write(&a.tx))
-		return err == nil
+		return true
 	})
 	return err
+}
+
+// hold puts a hold of today on a subject or session, if it existed then.
+func (h *heir) hold(now *command.Hold, id string) error {
+	a := h.apply(now.Tenant)
+	u, object, err := heldBy(a, now.Tenant, id)
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if a.get(subjects, key(now.Tenant, now.Subject)) == nil { // whose key sealed the reason
+		now.Subject, now.Reason = u.Id, nil
+	}
+	if now.Object = object; now.UntilNs != 0 {
+		a.put(deadlines, holdEnd(now), nil)
+	}
+	return errors.Join(a.store(holds, key(now.Tenant, personOf(u), object), now), h.write(&a.tx))
 }
 
 // subjects who were erased since are erased again; the others have today's keys.

@@ -229,27 +229,31 @@ func (a *apply) lookAhead() error {
 	var all []string
 	a.scan(retentions, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	for _, tenant := range all {
-		r, err := retention(a, tenant)
-		if err != nil {
-			return err
-		}
-		before, n := r.Looked, 0
-		err = oldEnough(a, tenant, r, a.ProposedAtNs, func(u *command.Subject) bool {
-			if u.ErasedNs == 0 && Person(u) {
-				a.put(deadlines, keepRow(a.ProposedAtNs, tenant, u.Id), nil)
-			}
-			r.Looked = u.Id
-			n++
-			return n < maxPerTick
-		})
-		if err == nil && r.Looked != before {
-			err = a.store(retentions, key(tenant), r)
-		}
-		if err != nil {
+		if err := a.attempt(task{retentions, key(tenant)}, func() error { return a.lookAheadIn(tenant) }); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (a *apply) lookAheadIn(tenant string) error {
+	r, err := retention(a, tenant)
+	if err != nil {
+		return err
+	}
+	before, n := r.Looked, 0
+	err = oldEnough(a, tenant, r, a.ProposedAtNs, func(u *command.Subject) bool {
+		if u.ErasedNs == 0 && Person(u) {
+			a.put(deadlines, keepRow(a.ProposedAtNs, tenant, u.Id), nil)
+		}
+		r.Looked = u.Id
+		n++
+		return n < maxPerTick
+	})
+	if err != nil || r.Looked == before {
+		return err
+	}
+	return a.store(retentions, key(tenant), r)
 }
 
 // oldEnough calls do for the subjects of a tenant that have no deadline yet, and of whom
@@ -273,7 +277,7 @@ func oldEnough(r scanner, tenant string, is *command.Retention, ns int64, do fun
 // ahead says whether somebody is old enough who has no deadline yet.
 func ahead(r scanner, ns int64) (is bool) {
 	r.scan(retentions, nil, nil, func(k, _ []byte) bool {
-		if t, err := load[command.Retention](r, retentions, k); err == nil {
+		if t, err := load[command.Retention](r, retentions, k); err == nil && !(task{retentions, k}).parked(r, ns) {
 			err = oldEnough(r, string(k), t, ns, func(*command.Subject) bool { is = true; return false })
 			is = is && err == nil
 		}

@@ -247,7 +247,7 @@ func (a *apply) removeMember(p *command.RemoveMember) error {
 // reassign a job: the attempt goes on under another number, so that the node
 // that had it cannot complete it.
 func (a *apply) reassign(p *command.Reassign) error {
-	s, err := a.attempt(p.Session, p.Attempt)
+	s, err := a.runningJob(p.Session, p.Attempt)
 	if err != nil {
 		return err
 	}

@@ -130,22 +130,21 @@ func (a *apply) countEvidence() error {
 	}
 	tenant, sum := "", int64(0)
 	err := a.through(sessions, metaUsage, func(k []byte) (bool, error) {
+		s, err := load[command.Session](a, sessions, k)
+		if err != nil {
+			return false, err
+		}
+		c, err := load[command.Case](a, cases, k)
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return false, err
+		}
 		if of := split(k, 2)[0]; of != tenant {
 			if err := a.use(tenant, sum); err != nil {
 				return false, err
 			}
 			tenant, sum = of, 0
 		}
-		s, err := load[command.Session](a, sessions, k)
-		if err != nil {
-			return false, err
-		}
-		sum += bytesOf(s.Evidence)
-		c, err := load[command.Case](a, cases, k)
-		if err != nil && !errors.Is(err, ErrNotFound) {
-			return false, err
-		}
-		sum += bytesOf(c.GetEarlier())
+		sum += bytesOf(s.Evidence) + bytesOf(c.GetEarlier())
 		return false, nil
 	})
 	if err != nil {

@@ -32,6 +32,9 @@ func (a *apply) setRelationship(p *command.SetRelationship) error {
 	if p.Relationship == Customer {
 		return nil
 	}
+	if a.corrected {
+		return a.reschedule(u)
+	}
 	return a.eachOf(u, func(subject string) error {
 		a.put(deadlines, keepRow(a.ProposedAtNs, a.Tenant, subject), nil)
 		return nil

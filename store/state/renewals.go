@@ -246,13 +246,12 @@ func hasWiped(r *command.Renewal, node string) bool {
 	return slices.ContainsFunc(r.Wiped, func(w *command.Wiped) bool { return w.Node == node })
 }
 
-// finishErasures that all members have wiped, a bounded part of them with each entry; and
-// finds those of earlier releases, for which no key was destroyed.
-func (a *apply) finishErasures() error {
+// findOldErasures finds the erasures of earlier releases, for which no key was destroyed.
+func (a *apply) findOldErasures() error {
 	if !a.knows(sinceRenewals) {
 		return nil
 	}
-	err := a.through(subjects, metaOwed, func(k []byte) (bool, error) {
+	return a.through(subjects, metaOwed, func(k []byte) (bool, error) {
 		u, err := load[command.Subject](a, subjects, k)
 		if errors.Is(err, ErrNotFound) { // this entry has deleted it
 			return false, nil
@@ -265,34 +264,55 @@ func (a *apply) finishErasures() error {
 		}
 		return true, a.store(subjects, k, u)
 	})
-	if err != nil {
-		return err
+}
+
+// finishErasures makes final a bounded number of the erasures that all members have wiped.
+func (a *apply) finishErasures() error {
+	if !a.knows(sinceRenewals) {
+		return nil
 	}
 	final, err := a.finalRenewals()
 	if err != nil {
 		return err
 	}
-	var all []erased
-	a.scan(erasures, nil, nil, func(k, v []byte) bool {
-		var e erased
-		if e, err = readErased(k, v); err != nil || e.index > final {
-			return false
-		}
-		all = append(all, e)
-		return len(all) < maxPerTick
-	})
-	for i, e := range all {
-		if err != nil {
+	for i, k := range wipedErasures(a, final, a.ProposedAtNs, maxPerTick) {
+		if err := a.attempt(task{erasures, k}, func() error { return a.finishErasure(k, uint64(i)) }); err != nil {
 			return err
 		}
-		a.del(erasures, erasedRow(&command.Subject{ErasedIndex: e.index, Tenant: e.tenant, Id: e.subject}))
-		_, err = a.append(e.tenant, &command.Event{Id: a.derived(firstFinal + uint64(i)), Action: string(audit.SubjectEraseFinalise),
-			ObjectType: "subject", ObjectId: e.subject, Subject: e.subject, Result: string(audit.OK)})
 	}
+	return nil
+}
+
+// wipedErasures returns the keys of up to limit erasures up to the entry final, unless parked.
+func wipedErasures(r scanner, final uint64, ns int64, limit int) (all [][]byte) {
+	r.scan(erasures, nil, nil, func(k, _ []byte) bool {
+		if string(k) >= number(final+1) {
+			return false
+		}
+		if !(task{erasures, k}).parked(r, ns) {
+			all = append(all, slices.Clone(k))
+		}
+		return len(all) < limit
+	})
+	return all
+}
+
+func erasuresDue(v *View, ns int64) bool {
+	return len(wipedErasures(v, number64(v, metaFinal), ns, 1)) > 0
+}
+
+func (a *apply) finishErasure(k []byte, n uint64) error {
+	e, err := readErased(k, a.get(erasures, k))
+	if err != nil {
+		return err
+	}
+	a.del(erasures, k)
+	_, err = a.append(e.tenant, &command.Event{Id: a.derived(firstFinal + n), Action: string(audit.SubjectEraseFinalise),
+		ObjectType: "subject", ObjectId: e.subject, Subject: e.subject, Result: string(audit.OK)})
 	return err
 }
 
-// firstFinal numbers the events of erasures, above all others that a tick makes.
+// firstFinal numbers the events of erasures under version 4, where it overlaps with oldCases.
 const firstFinal = 1 << 32
 
 // finalRenewals finds those that every member has wiped, and gives the last entry whose

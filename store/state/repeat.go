@@ -117,20 +117,30 @@ func (a *apply) raiseHit(h *command.Raised, p *command.RepeatScreening, event st
 	if s.State == InReview {
 		return true, a.addReason(s.Id, p.Reason, p.Triage)
 	}
-	if err := a.reconsider(s); err != nil {
-		return false, err
-	}
 	if !slices.Contains(s.Reasons, p.Reason) {
 		s.Reasons = append(s.Reasons, p.Reason)
 	}
-	e, err := a.openCase(s, p.Triage, event, listChanged)
+	e, err := a.reviewAgain(s, p.Triage, event)
 	if err != nil {
 		return false, err
 	}
 	a.Events = append(a.Events, e)
+	return true, nil
+}
+
+// reviewAgain takes a customer's approval back because of a list, and returns the event of the
+// case that it opens.
+func (a *apply) reviewAgain(s *command.Session, t *command.Triage, event string) (*command.Event, error) {
+	if err := a.reconsider(s); err != nil {
+		return nil, err
+	}
+	e, err := a.openCase(s, t, event, listChanged)
+	if err != nil {
+		return nil, err
+	}
 	s.State, s.Outcome, s.FinishedNs = InReview, InReview, a.ProposedAtNs
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
-	return true, a.announce(s)
+	return e, a.announce(s)
 }
 
 // addReason gives an existing case one more reason, and raises its urgency to match.
@@ -200,6 +210,9 @@ func (a *apply) withdraw(h *command.Raised) (bool, error) {
 	c, err := a.caseOf(h.Session)
 	if err != nil || c.State != CaseOpen || begun(c) {
 		return true, err
+	}
+	if a.corrected && a.enrolled { // an entry can enrol one customer: the proposer must split it
+		return false, refuse(Malformed)
 	}
 	return true, a.conclude(c, Approved)
 }

@@ -126,6 +126,9 @@ func collecting(s *command.Session) bool { return s.State == Created || s.State 
 
 func (a *apply) save(s *command.Session) error {
 	s.Revision = a.entry.Index
+	if a.corrected {
+		a.trackAwaited(s)
+	}
 	return a.store(sessions, key(s.Tenant, s.Id), s)
 }
 
@@ -236,8 +239,8 @@ func (a *apply) submit(p *command.Submit) error {
 	return a.save(s)
 }
 
-// attempt of a job that is under way.
-func (a *apply) attempt(session string, n uint32) (*command.Session, error) {
+// runningJob returns a submitted session, provided that n is its current attempt.
+func (a *apply) runningJob(session string, n uint32) (*command.Session, error) {
 	s, err := a.session(session)
 	if err != nil {
 		return nil, err
@@ -267,7 +270,7 @@ func (a *apply) finish(s *command.Session, state string) error {
 }
 
 func (a *apply) retry(p *command.Retry) error {
-	s, err := a.attempt(p.Session, p.Attempt)
+	s, err := a.runningJob(p.Session, p.Attempt)
 	if err != nil {
 		return err
 	}
@@ -281,7 +284,7 @@ func (a *apply) retry(p *command.Retry) error {
 }
 
 func (a *apply) complete(p *command.Complete) error {
-	s, err := a.attempt(p.Session, p.Attempt)
+	s, err := a.runningJob(p.Session, p.Attempt)
 	if err != nil {
 		return err
 	}
@@ -337,7 +340,7 @@ func (a *apply) complete(p *command.Complete) error {
 	switch {
 	case p.Template == nil:
 	case p.Outcome == Approved || !a.knows(onlyCustomers):
-		err = a.enrol(InSubjects, s.Subject, p.Template)
+		err = a.enrol(a.Tenant, InSubjects, s.Subject, p.Template)
 	default:
 		keep := cmp.Or(p.KeepNs, int64(ApplicantsFor))
 		err = a.applicant(a.Tenant, s.Subject, p.Template, a.ProposedAtNs+keep, 0)
@@ -350,7 +353,7 @@ func (a *apply) complete(p *command.Complete) error {
 
 // giveBack asks for evidence again that could not be used.
 func (a *apply) giveBack(p *command.Return) error {
-	s, err := a.attempt(p.Session, p.Attempt)
+	s, err := a.runningJob(p.Session, p.Attempt)
 	if err != nil {
 		return err
 	}
@@ -383,7 +386,7 @@ func (a *apply) giveBack(p *command.Return) error {
 }
 
 func (a *apply) failed(p *command.Fail) error {
-	s, err := a.attempt(p.Session, p.Attempt)
+	s, err := a.runningJob(p.Session, p.Attempt)
 	if err != nil {
 		return err
 	}

@@ -66,6 +66,7 @@ type State struct {
 	open    *bolt.Tx // the open write transaction, nil between commits
 	rows    *rows
 	pending int
+	budget  int // rows of people that one entry may delete; tests lower it
 	listed  int // free pages are, at each commit, at most
 	// The file does not list its free pages, and so often there was nothing to
 	// commit since.
@@ -76,6 +77,7 @@ type State struct {
 	hash     [32]byte
 	scratch  []byte // of flush
 	failed   error
+	accepted Mark // the index and digest of the fault that may be applied
 
 	soon             int64       // a larger file is inspected beside the work
 	owed, inspecting *inspection // of the file, where it was left for later
@@ -116,7 +118,7 @@ func open(path string, create bool, soon int64) (*State, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
 	}
-	s := &State{path: path, db: db, soon: soon, listed: maxListed, segments: segment.OpenStore(filepath.Join(filepath.Dir(path), "audit"))}
+	s := &State{path: path, db: db, soon: soon, budget: maxForgotten, listed: maxListed, segments: segment.OpenStore(filepath.Join(filepath.Dir(path), "audit"))}
 	err = s.load()
 	if err == nil && owed {
 		err = s.owe()
@@ -319,8 +321,10 @@ func (s *State) Close() error {
 }
 
 // Apply applies entries in order and gives an answer for each; those at or
-// below the applied index are skipped, with a nil answer. Error: a broken
-// promise (ErrUnusable, command.ErrUnknown): the process must end.
+// below the applied index are skipped, with a nil answer.
+//
+// At an entry whose rules fail it stops, and returns the answers so far and a *Fault.
+// After any other error (ErrUnusable, command.ErrUnknown) the process must end.
 func (s *State) Apply(entries []Entry) (_ []*command.Answer, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -334,6 +338,9 @@ func (s *State) Apply(entries []Entry) (_ []*command.Answer, err error) {
 			return nil, err
 		}
 		a, err := s.one(e)
+		if f, ok := err.(*Fault); ok {
+			return answers, f
+		}
 		if err != nil {
 			return nil, s.fail(fmt.Errorf("entry %d: %w", e.Index, err))
 		}
@@ -364,7 +371,13 @@ func (s *State) one(e Entry) (*command.Answer, error) {
 		}
 	}
 	a := &apply{tx: tx{rows: s.rows}, Command: c, entry: e, answer: &command.Answer{Index: e.Index}, segments: s.segments}
-	if err := a.run(payload); err != nil {
+	a.room = s.budget
+	err = a.guarded(func() error { return a.run(payload) })
+	fault := a.fault
+	if isFault(err) {
+		fault, err = err, refuse(Faulted)
+	}
+	if err != nil {
 		var r refused
 		if !errors.As(err, &r) {
 			return nil, err
@@ -373,6 +386,13 @@ func (s *State) one(e Entry) (*command.Answer, error) {
 		if err := a.recordRefusal(r.code); err != nil {
 			return nil, err
 		}
+	}
+	if fault != nil {
+		f := &Fault{Index: e.Index, Type: c.Type, Digest: a.digest(s.hash), Cause: fault}
+		if s.accepted != (Mark{f.Index, f.Digest}) {
+			return nil, f
+		}
+		a.recordFault(f)
 	}
 	hash, err := a.flush(s.hash, &s.scratch)
 	if err != nil {

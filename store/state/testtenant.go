@@ -73,6 +73,18 @@ func (a *apply) noMore(s *command.Session) {
 	}
 }
 
+// trackAwaited keeps the table of awaited tests in step with a session, whichever way it has
+// entered or left the review.
+func (a *apply) trackAwaited(s *command.Session) {
+	k := key(s.Tenant, s.Id)
+	switch is, listed := Awaited(s) != "", a.get(awaited, k) != nil; {
+	case is && !listed:
+		a.put(awaited, k, nil)
+	case listed && !is:
+		a.del(awaited, k)
+	}
+}
+
 // Awaited are the tests in review that a person decides.
 func (v *View) Awaited() ([]*command.Session, error) { return v.listed(awaited) }
 
@@ -156,6 +168,9 @@ func (a *apply) forgetPerson(tenant, id string) error {
 		return true
 	})
 	a.forgetJudgements(tenant, id)
+	if a.corrected && u.ErasedNs != 0 {
+		a.del(deadlines, stillErased(u))
+	}
 	a.del(subjects, key(tenant, id))
 	if u.Person == "" {
 		return nil

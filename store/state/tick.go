@@ -3,8 +3,8 @@ package state
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
-	"time"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -19,60 +19,61 @@ const (
 	maxMoved     = 1024 // notices of a webhook: four milliseconds
 )
 
-// EvidenceAfterExpiry is how long an abandoned session's evidence is kept,
-// as the product's requirements have it.
-const EvidenceAfterExpiry = 24 * time.Hour
-
-// Kinds of deadline.
-const (
-	expiry    = "expire"
-	purge     = "purge"
-	faceOver  = "face"   // of an applicant
-	undecided = "case"   // until then a case should be
-	moving    = "notice" // of a webhook, which has more of them than one entry may move
-)
-
-// deadline is a row that sorts by time: time, kind, tenant, session.
-func deadline(ns int64, kind string, s *command.Session) []byte {
-	return key(number(uint64(ns))+kind, s.Tenant, s.Id)
+// stage is one kind of work that a TICK does.
+type stage struct {
+	name string // it is stored if the stage is parked
+	run  func(*apply) error
+	due  func(v *View, ns int64) bool // whether work is waiting; nil: it can wait for the next TICK
 }
 
-// purgeRow is when the evidence of an expired session goes.
-func purgeRow(s *command.Session) []byte {
-	return deadline(s.FinishedNs+int64(EvidenceAfterExpiry), purge, s)
+// stages lists the work of a TICK. The order is part of the state's hash.
+func stages() []stage {
+	backfill := func(mark []byte) func(*View, int64) bool {
+		return func(v *View, _ int64) bool { return v.OnlyCustomers() && !wentThrough(v, mark) }
+	}
+	return []stage{
+		{"replays", (*apply).forgetReplays, replaysDue},
+		{"deadlines", (*apply).passDeadlines, func(v *View, ns int64) bool { return len(dueDeadlines(v, ns, 1)) > 0 }},
+		{"old_faces", (*apply).sortFaces, backfill(metaSorted)},
+		{"old_cases", (*apply).openOldCases, backfill(metaCases)},
+		{"retention", (*apply).lookAhead, func(v *View, ns int64) bool { return ahead(v, ns) }},
+		{"removals", (*apply).forgetRemovals, nil},
+		{"old_usage", (*apply).countEvidence, backfill(metaUsage)},
+		{"old_erasures", (*apply).findOldErasures, backfill(metaOwed)},
+		{"erasures", (*apply).finishErasures, erasuresDue},
+		{"repair", (*apply).repair, func(v *View, _ int64) bool { return repairPending(v) }},
+		{"markers", (*apply).dropStaleMarkers, nil},
+		{"anchors", (*apply).anchor, nil},
+	}
 }
 
 // tick lets time pass: by the command's clock, never by the node's.
 func (a *apply) tick() error {
-	now := number(uint64(a.ProposedAtNs))
 	if a.knows(sinceRetention) {
 		a.even = a.evenly()
 	}
-	if err := a.forgetReplays(); err != nil {
-		return err
+	for _, s := range stages() {
+		if err := a.attempt(stageTask(s.name), func() error { return s.run(a) }); err != nil {
+			return err
+		}
 	}
-	if err := a.passDeadlines(now); err != nil {
-		return err
-	}
-	if err := a.sortFaces(); err != nil {
-		return err
-	}
-	if err := a.openOldCases(); err != nil {
-		return err
-	}
-	if err := a.lookAhead(); err != nil {
-		return err
-	}
-	if err := a.forgetRemovals(); err != nil {
-		return err
-	}
-	if err := a.countEvidence(); err != nil {
-		return err
-	}
-	if err := a.finishErasures(); err != nil {
-		return err
-	}
-	return a.anchor()
+	return nil
+}
+
+// Due reports whether a TICK at this time, in Unix nanoseconds, has work to do. Parked work
+// does not count: the leader would propose TICKs without end.
+func (v *View) Due(ns int64) bool {
+	return slices.ContainsFunc(stages(), func(s stage) bool {
+		return s.due != nil && !stageTask(s.name).parked(v, ns) && s.due(v, ns)
+	})
+}
+
+func replaysDue(v *View, ns int64) (due bool) {
+	v.scan(replaysBy, nil, nil, func(k, _ []byte) bool {
+		due = len(k) >= 8 && string(k[:8]) <= number(uint64(max(0, ns-int64(ReplayFor))))
+		return false
+	})
+	return due
 }
 
 func (a *apply) forgetReplays() error {
@@ -90,149 +91,6 @@ func (a *apply) forgetReplays() error {
 		a.del(replays, k[8:])
 	}
 	return nil
-}
-
-func (a *apply) passDeadlines(now string) error {
-	type due struct{ key, kind, tenant, session string }
-	var all []due
-	a.scan(deadlines, nil, nil, func(k, _ []byte) bool {
-		if len(k) < 8 || string(k[:8]) > now {
-			return false
-		}
-		parts := split(k[8:], 3)
-		all = append(all, due{string(k), parts[0], parts[1], parts[2]})
-		return len(all) < maxPerTick
-	})
-	for i, d := range all {
-		if d.kind == moving { // it has work for a whole entry
-			more, err := a.moveOn(d.tenant, d.session)
-			if err == nil && !more {
-				a.del(deadlines, []byte(d.key))
-			}
-			return err
-		}
-		if d.kind == keeping || d.kind == erasing { // they may have work for several entries
-			if err := a.carryOn(d.kind, []byte(d.key), d.tenant, d.session); err != nil {
-				return err
-			}
-			continue
-		}
-		a.del(deadlines, []byte(d.key))
-		switch d.kind {
-		case shorter:
-			if err := a.shorten(d.tenant, a.derived(uint64(i))); err != nil {
-				return err
-			}
-			continue
-		case holdOver:
-			if err := a.endHold(d.tenant, d.session, a.derived(uint64(i))); err != nil {
-				return err
-			}
-			continue
-		case loginOver:
-			if err := a.loginDue(d.tenant, d.session, uint64(i)); err != nil {
-				return err
-			}
-			continue
-		case slowOver:
-			a.del(slowed, key(d.tenant, d.session))
-			continue
-		case dayOver:
-			if err := a.endDay(d.tenant, d.session, uint64(i)); err != nil {
-				return err
-			}
-			continue
-		}
-		s, err := load[command.Session](a, sessions, key(d.tenant, d.session))
-		if errors.Is(err, ErrNotFound) {
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		if err := a.due(d.kind, s, uint64(i)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// carryOn with a person of whom something is to be deleted, if this entry has room for it.
-func (a *apply) carryOn(kind string, row []byte, tenant, subject string) error {
-	if a.room < perSession {
-		return nil
-	}
-	if kind == keeping {
-		return a.outlive(row, tenant, subject)
-	}
-	u, err := load[command.Subject](a, subjects, key(tenant, subject))
-	if err != nil {
-		return corrupt(deadlines, row, err)
-	}
-	return a.eraseMore(u)
-}
-
-func (a *apply) due(kind string, s *command.Session, n uint64) error {
-	if kind == purge || kind == faceOver {
-		u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
-		if err != nil {
-			return corrupt(subjects, key(s.Tenant, s.Subject), err)
-		}
-		if sessionHeld(a, u, s.Id) { // it is due again when the hold ends
-			return nil
-		}
-	}
-	e := &command.Event{Id: a.derived(n), ObjectType: "session", ObjectId: s.Id, Subject: s.Subject, Result: string(audit.OK)}
-	switch {
-	case kind == expiry && collecting(s) && AskedAgain(s):
-		opened, err := a.comeBack(s, e.Id, "no_new_pictures")
-		if err != nil {
-			return err
-		}
-		e = opened
-		if err := a.notify(s); err != nil {
-			return err
-		}
-	case kind == expiry && collecting(s):
-		s.State, s.FinishedNs = Expired, a.ProposedAtNs
-		a.put(deadlines, purgeRow(s), nil)
-		e.Action, e.Reason = string(audit.SessionExpire), "not_submitted_in_time"
-		if err := a.notify(s); err != nil {
-			return err
-		}
-	case kind == purge && s.State == Expired && len(s.Evidence) > 0:
-		for _, v := range s.Evidence {
-			if err := a.forget(v); err != nil {
-				return err
-			}
-		}
-		e.Action, e.Reason = string(audit.RetentionDelete), "session_abandoned"
-		e.Facts = map[string]string{"evidence": strconv.Itoa(len(s.Evidence))}
-		s.Evidence = nil
-	case kind == faceOver:
-		return a.forgetFace(s, e)
-	case kind == undecided:
-		c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
-		if errors.Is(err, ErrNotFound) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if err := a.noteLate(c, e.Id); err != nil {
-			return err
-		}
-		return a.saveCase(c)
-	default:
-		return nil
-	}
-	s.Revision = a.entry.Index
-	a.answer.Sessions = append(a.answer.Sessions, s.Id)
-	if err := a.store(sessions, key(s.Tenant, s.Id), s); err != nil {
-		return err
-	}
-	_, err := a.append(s.Tenant, e)
-	return err
 }
 
 // anchorsClosed is the version from which on closed logs are anchored to their ends.
@@ -257,38 +115,43 @@ func (a *apply) anchor() error {
 		}
 	}
 	for i, log := range rows {
-		tenant := logs[i%len(logs)]
-		head, err := load[command.Head](a, heads, key(log))
-		if errors.Is(err, ErrNotFound) || err == nil && head.Size == head.Anchored {
-			continue
-		}
+		err := a.attempt(task{heads, key(log)}, func() error { return a.anchorLog(logs[i%len(logs)], log, i >= len(logs), uint64(i)) })
 		if err != nil {
-			return err
-		}
-		root, err := audit.Root(int64(head.Size), hashesOf(a, log))
-		if err != nil {
-			return fmt.Errorf("%w: audit log %s: %v", ErrUnusable, log, err)
-		}
-		name, err := origin(a, log)
-		if err != nil {
-			return err
-		}
-		seq, err := a.append(audit.System, &command.Event{
-			Id: a.derived(maxPerTick + uint64(i)), Action: string(audit.AuditAnchor), ObjectType: "log", ObjectId: tenant, Result: string(audit.OK),
-			Facts: map[string]string{"origin": name, "size": strconv.FormatUint(head.Size, 10), "root": root.String()},
-		})
-		if err != nil {
-			return err
-		}
-		head.Anchored = head.Size
-		if i >= len(logs) {
-			head.AnchorEpoch, head.AnchorSeq = present, seq
-		}
-		if err := a.store(heads, key(log), head); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// anchorLog anchors one log of a tenant, the n-th of this entry, if it has grown.
+func (a *apply) anchorLog(tenant, log string, closed bool, n uint64) error {
+	head, err := load[command.Head](a, heads, key(log))
+	if errors.Is(err, ErrNotFound) || err == nil && head.Size == head.Anchored {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	root, err := audit.Root(int64(head.Size), hashesOf(a, log))
+	if err != nil {
+		return fmt.Errorf("%w: audit log %s: %v", ErrUnusable, log, err)
+	}
+	name, err := origin(a, log)
+	if err != nil {
+		return err
+	}
+	seq, err := a.append(audit.System, &command.Event{
+		Id: a.derived(maxPerTick + n), Action: string(audit.AuditAnchor), ObjectType: "log", ObjectId: tenant, Result: string(audit.OK),
+		Facts: map[string]string{"origin": name, "size": strconv.FormatUint(head.Size, 10), "root": root.String()},
+	})
+	if err != nil {
+		return err
+	}
+	head.Anchored = head.Size
+	if closed {
+		head.AnchorEpoch, head.AnchorSeq = number64(a, metaEpoch), seq
+	}
+	return a.store(heads, key(log), head)
 }
 
 // split cuts a key into n parts; the last keeps what is left.

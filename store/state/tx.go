@@ -216,6 +216,8 @@ type tx struct {
 	*rows
 	writes  []write
 	pending map[string]int // table and key → last write; nil where there are few
+	// corrected selects the rules of version 5 over those of 0.3.0: see sinceCorrected.
+	corrected bool
 }
 
 // few writes are looked through sooner than found by a map: an event has six.
@@ -230,18 +232,26 @@ type write struct {
 func pendingKey(t table, k []byte) string { return string(rune(t)) + string(k) }
 
 func (t *tx) get(tb table, k []byte) []byte {
+	if w := t.lastWrite(tb, k); w != nil {
+		return w.value
+	}
+	return t.rows.get(tb, k)
+}
+
+// lastWrite returns the command's last write to a row, or nil.
+func (t *tx) lastWrite(tb table, k []byte) *write {
 	if t.pending != nil {
 		if i, ok := t.pending[pendingKey(tb, k)]; ok {
-			return t.writes[i].value
+			return &t.writes[i]
 		}
-		return t.rows.get(tb, k)
+		return nil
 	}
 	for i := len(t.writes) - 1; i >= 0; i-- {
 		if w := &t.writes[i]; w.table == tb && bytes.Equal(w.key, k) {
-			return w.value
+			return w
 		}
 	}
-	return t.rows.get(tb, k)
+	return nil
 }
 
 func (t *tx) last(tb table, tenant string) []byte {
@@ -262,14 +272,29 @@ func (t *tx) set(tb table, k, v []byte) {
 		t.writes = make([]write, 0, few/2)
 	}
 	t.writes = append(t.writes, write{tb, k, v})
-	switch n := len(t.writes); {
-	case t.pending != nil:
-		t.pending[pendingKey(tb, k)] = n - 1
-	case n > few:
-		t.pending = make(map[string]int, 2*few)
-		for i, w := range t.writes {
-			t.pending[pendingKey(w.table, w.key)] = i
-		}
+	if t.pending != nil {
+		t.pending[pendingKey(tb, k)] = len(t.writes) - 1
+	} else {
+		t.index()
+	}
+}
+
+// index builds the map of pending writes, if there are more than a few.
+func (t *tx) index() {
+	if len(t.writes) <= few {
+		return
+	}
+	t.pending = make(map[string]int, 2*few)
+	for i, w := range t.writes {
+		t.pending[pendingKey(w.table, w.key)] = i
+	}
+}
+
+// truncate drops all but the first n writes.
+func (t *tx) truncate(n int) {
+	if n < len(t.writes) {
+		t.writes, t.pending = t.writes[:n], nil
+		t.index()
 	}
 }
 
@@ -309,6 +334,14 @@ func (t *tx) flush(h [32]byte, scratch *[]byte) ([32]byte, error) {
 		h = sha256.Sum256(*scratch)
 	}
 	return h, nil
+}
+
+// digest returns what flush would, without writing.
+func (t *tx) digest(h [32]byte) [32]byte {
+	for _, w := range t.writes {
+		h = sha256.Sum256(w.link(nil, h))
+	}
+	return h
 }
 
 // link appends what is hashed for the chain.

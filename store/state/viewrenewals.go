@@ -17,22 +17,6 @@ func (v *View) Renewal() (*command.Renewal, error) {
 	return load[command.Renewal](v, meta, metaRenewal)
 }
 
-// unfinished tells whether a tick has erasures to finish, or to find.
-func (v *View) unfinished() bool {
-	if !v.Renews() {
-		return false
-	}
-	if !wentThrough(v, metaOwed) {
-		return true
-	}
-	final, left := number64(v, metaFinal), false
-	v.scan(erasures, nil, nil, func(k, _ []byte) bool {
-		left = string(k) < number(final+1)
-		return false
-	})
-	return left
-}
-
 // newestRenewal gives the last entry whose erasures a renewal has ended; 0: none has.
 func newestRenewal(r *rows) (until uint64) {
 	r.back(renewals, nil, []byte{0xff}, func(k, _ []byte) bool {

@@ -1,0 +1,167 @@
+package cluster
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"time"
+
+	"gatehouse/cluster/peer"
+	"gatehouse/store/state"
+)
+
+const (
+	faultPath = "/raft/fault"
+	// askFaultEvery is the pause between two rounds of questions about a fault. The others
+	// reach the entry within Raft's commit timeout of 50 ms.
+	askFaultEvery = 50 * time.Millisecond
+	// reinspectAfter bounds how often a single node reads its whole state because of a fault:
+	// a client that repeats its request must not keep the node busy with that.
+	reinspectAfter = time.Hour
+)
+
+// What a member answers about an entry, apart from the digest of its fault.
+const (
+	notReached = "not reached"
+	noFault    = "no fault"
+)
+
+var errClosing = errors.New("the node is closing")
+
+// confirmFault returns nil once a majority of the voters has the same fault at the entry, which
+// proves that it is a defect of the rules and not damage to this node's file. It waits for as
+// long as that is undecided. Errors: state.ErrUnusable if this node is outvoted, errClosing.
+func (n *Node) confirmFault(f *state.Fault) error {
+	n.config.Log.Error("the rules have failed on an entry; it is refused if the other nodes agree", "entry", f.Index, "command", f.Type.String(), "cause", f.Cause)
+	began := time.Now()
+	n.fault.Store(f)
+	defer n.undecided.Store(0)
+	select {
+	case <-n.begun:
+	case <-n.closing:
+		return errClosing
+	}
+	for {
+		if shared, err := n.pollFault(f); shared || err != nil {
+			return err
+		}
+		select {
+		case <-time.After(askFaultEvery):
+		case <-n.closing:
+			return errClosing
+		}
+		if time.Since(began) > n.config.patience {
+			n.undecided.Store(f.Index)
+		}
+	}
+}
+
+// pollFault asks each voter once, and returns as soon as the answers decide.
+func (n *Node) pollFault(f *state.Fault) (shared bool, err error) {
+	servers, err := n.Servers()
+	if err != nil {
+		return false, errClosing
+	}
+	if len(servers) == 1 && servers[0].ID == n.config.ID {
+		return true, n.inspectAlone()
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), runTime)
+	defer cancel()
+	own := hex.EncodeToString(f.Digest[:])
+	voters, outcomes := 0, make(chan string, len(servers))
+	for _, s := range servers {
+		switch {
+		case !s.Voter:
+			continue
+		case s.ID == n.config.ID:
+			outcomes <- own
+		default:
+			go func() { outcomes <- n.outcomeAt(ctx, s.ID, f.Index) }()
+		}
+		voters++
+	}
+	agree, differ := 0, 0
+	for range voters {
+		switch <-outcomes {
+		case own:
+			agree++
+		case notReached:
+		default:
+			differ++
+		}
+		if agree > voters/2 {
+			return true, nil
+		}
+		if voters-differ <= voters/2 {
+			return false, fmt.Errorf("%w: the other nodes do not have this failure, so this node's data is damaged: replace it with 'gatehouse cluster replace NODE': %v", state.ErrUnusable, f)
+		}
+	}
+	return false, nil
+}
+
+// inspectAlone is all that a node without peers can do to tell damage from a defect.
+func (n *Node) inspectAlone() error {
+	if !n.inspected.IsZero() && time.Since(n.inspected) < reinspectAfter {
+		return nil
+	}
+	err := n.config.State.InspectNow()
+	n.inspected = time.Now()
+	return err
+}
+
+// outcomeAt asks a member what an entry has come to there. One that does not answer counts as
+// not having reached it.
+func (n *Node) outcomeAt(ctx context.Context, id string, index uint64) string {
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, fmt.Sprintf("%s?index=%d", faultPath, index), nil)
+	if err != nil || n.config.Port == nil {
+		return notReached
+	}
+	response, err := n.config.Port.Do(peer.RPC, id, r)
+	if err != nil {
+		return notReached
+	}
+	defer response.Body.Close()
+	b, err := io.ReadAll(io.LimitReader(response.Body, maxMeet))
+	switch {
+	case err == nil && response.StatusCode == http.StatusOK:
+		return string(b)
+	case response.StatusCode == http.StatusNotFound && n.config.AppliedBy != nil && n.config.AppliedBy(id) >= index:
+		return noFault // an earlier release stops at a fault, so it has had none
+	}
+	return notReached
+}
+
+func (n *Node) serveFault(w http.ResponseWriter, r *http.Request) {
+	index, err := strconv.ParseUint(r.URL.Query().Get("index"), 10, 64)
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	outcome := notReached
+	err = n.config.State.View(func(v *state.View) error {
+		if v.Index() < index {
+			if f := n.fault.Load(); f != nil && f.Index == index {
+				outcome = hex.EncodeToString(f.Digest[:])
+			}
+			return nil
+		}
+		record, err := v.Fault(index)
+		if errors.Is(err, state.ErrNotFound) {
+			outcome = noFault
+			return nil
+		}
+		if err == nil {
+			outcome = hex.EncodeToString(record.Digest[:])
+		}
+		return err
+	})
+	answer(w, []byte(outcome), err)
+}
+
+// UndecidedFault returns the index of the entry at which this node waits, because its rules
+// have failed and too few other nodes have said whether theirs did; 0 if there is none.
+func (n *Node) UndecidedFault() uint64 { return n.undecided.Load() }

@@ -1,0 +1,169 @@
+package state
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"os"
+	"runtime/debug"
+
+	bolt "go.etcd.io/bbolt"
+
+	"gatehouse/store/command"
+)
+
+// Fault reports that the rules failed on an entry: they returned an error that is neither a
+// refusal nor evident damage, or they panicked. Nothing of the entry is applied yet, and the
+// state remains usable.
+//
+// If every node has the fault, it is a defect of the rules, and the entry can be applied
+// without the part that failed. If only this node has it, this node's file is damaged. The
+// state cannot tell which: the caller finds out, and then calls Accept or stops.
+type Fault struct {
+	Index uint64
+	Type  command.Type
+	// Digest covers the state before the entry and all that the entry would write. It is equal
+	// on two nodes if they have the same fault.
+	Digest [32]byte
+	// Cause is for the node's log. It never enters the state, as its text varies by release.
+	Cause error
+}
+
+func (f *Fault) Error() string {
+	return fmt.Sprintf("entry %d: the rules of %v failed: %v", f.Index, f.Type, f.Cause)
+}
+
+// Accept lets the next Apply of the fault's entry go through, provided that it fails in the
+// same way.
+func (s *State) Accept(f *Fault) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.accepted = Mark{f.Index, f.Digest}
+}
+
+// Replay applies entries and accepts every fault. It is for callers that have no other node
+// to ask, and verify the result in another way, such as a backup's hash.
+func (s *State) Replay(entries []Entry) error {
+	for {
+		_, err := s.Apply(entries)
+		var f *Fault
+		if !errors.As(err, &f) {
+			return err
+		}
+		s.Accept(f)
+	}
+}
+
+// InspectNow reads every page of the file, so that a node without peers can rule out evident
+// damage before it accepts a fault. Reads continue meanwhile. Error: ErrDamaged.
+func (s *State) InspectNow() (err error) {
+	if err := s.Commit(); err != nil {
+		return err
+	}
+	f, err := os.Open(s.path)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	err = s.db.View(func(tx *bolt.Tx) (err error) {
+		defer tolerant(&err)()
+		return inspect(f, tx, nil)
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %w: %s: %v", ErrUnusable, ErrDamaged, s.path, err)
+	}
+	return nil
+}
+
+// dangling is the error of a row that refers to one that does not exist. A defect of the rules
+// can cause that as well as damage can.
+type dangling struct{ error }
+
+func (d dangling) Unwrap() error { return d.error }
+
+// isFault reports whether an error of the rules may be the same on every node. A row that
+// does not decode, a failing disk and a command of a newer release never are.
+func isFault(err error) bool {
+	var r refused
+	var d dangling
+	switch {
+	case err == nil, errors.As(err, &r), errors.Is(err, command.ErrUnknown):
+		return false
+	case errors.As(err, &d):
+		return true
+	}
+	return !errors.Is(err, ErrUnusable)
+}
+
+// guarded runs a part of the rules, and returns a panic, or a key that bbolt would reject in
+// the middle of flush, as an error.
+func (a *apply) guarded(do func() error) (err error) {
+	defer func() {
+		switch p := recover(); {
+		case p == nil:
+		case ofDamage(p):
+			err = fmt.Errorf("%w: %w: %v", ErrUnusable, ErrDamaged, p)
+		default:
+			err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+		}
+	}()
+	from := len(a.writes)
+	if err := do(); err != nil {
+		return err
+	}
+	for _, w := range a.writes[from:] {
+		if n := len(w.key); w.value != nil && (n == 0 || n > bolt.MaxKeySize) {
+			return fmt.Errorf("a key of table %s has %d bytes", w.table.name(), n)
+		}
+	}
+	return nil
+}
+
+// faultRow is the key of a fault's record in meta. Records are kept for good: a node that
+// reaches the entry later, however late, asks the others for them.
+func faultRow(index uint64) []byte { return key("fault", number(index)) }
+
+// FaultRecord describes a fault that the cluster has accepted.
+type FaultRecord struct {
+	Index   uint64
+	Digest  [32]byte
+	AtNs    int64
+	Version uint64 // that was active
+	Type    command.Type
+}
+
+const faultRecordSize = 32 + 8 + 8 + 4
+
+func (a *apply) recordFault(f *Fault) {
+	b := append([]byte(nil), f.Digest[:]...)
+	b = binary.BigEndian.AppendUint64(b, uint64(a.clock()))
+	b = binary.BigEndian.AppendUint64(b, number64(a, metaVersion))
+	a.put(meta, faultRow(f.Index), binary.BigEndian.AppendUint32(b, uint32(f.Type)))
+}
+
+func decodeFault(k, b []byte) (*FaultRecord, error) {
+	index, ok := sequence(k, len(under("fault")))
+	if !ok || len(b) != faultRecordSize {
+		return nil, corrupt(meta, k, errors.New("it is not the record of a fault"))
+	}
+	return &FaultRecord{Index: index, Digest: [32]byte(b), AtNs: int64(binary.BigEndian.Uint64(b[32:])),
+		Version: binary.BigEndian.Uint64(b[40:]), Type: command.Type(binary.BigEndian.Uint32(b[48:]))}, nil
+}
+
+// Fault returns the record of the fault at an entry. Error: ErrNotFound.
+func (v *View) Fault(index uint64) (*FaultRecord, error) {
+	b := v.get(meta, faultRow(index))
+	if b == nil {
+		return nil, ErrNotFound
+	}
+	return decodeFault(faultRow(index), b)
+}
+
+// LastFault returns the record of the most recent fault. Error: ErrNotFound.
+func (v *View) LastFault() (*FaultRecord, error) {
+	k := v.last(meta, "fault")
+	if k == nil {
+		return nil, ErrNotFound
+	}
+	return decodeFault(k, v.get(meta, k))
+}

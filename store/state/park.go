@@ -1,0 +1,181 @@
+package state
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// parkedFor is how long a task that failed waits for its next attempt.
+const parkedFor = 24 * time.Hour
+
+// task is a piece of a TICK's work that can fail without the rest. It is named by the row
+// that it works on; a whole stage is named by a key in meta.
+type task struct {
+	table table
+	key   []byte
+}
+
+func stageTask(name string) task { return task{meta, []byte(name)} }
+
+// marker is the key of the row in meta that parks the task. The task's own row stays where it
+// is, so that whatever cancels the work, or asks whether it is pending, need not know of this.
+func (t task) marker() []byte { return key("parked", t.table.name(), string(t.key)) }
+
+// parked reports whether the task has failed and must not be retried yet. A newer active
+// version may have corrected the rules, so it ends the wait.
+func (t task) parked(r reader, ns int64) bool {
+	b := r.get(meta, t.marker())
+	return len(b) == 16 && ns < int64(binary.BigEndian.Uint64(b)) && binary.BigEndian.Uint64(b[8:]) == number64(r, metaVersion)
+}
+
+// Task names a piece of scheduled work for people. It holds no personal data.
+type Task struct {
+	Kind   string // of a deadline, such as "erase"; or the name of a table or stage
+	Tenant string // empty if it belongs to none
+	ID     string // of a session, subject or webhook; may be empty
+}
+
+func (t Task) String() string {
+	switch {
+	case t.ID != "":
+		return fmt.Sprintf("%s of %s in %s", t.Kind, t.ID, t.Tenant)
+	case t.Tenant != "":
+		return fmt.Sprintf("%s in %s", t.Kind, t.Tenant)
+	}
+	return t.Kind
+}
+
+func (t task) describe() Task {
+	timed := t.key[min(8, len(t.key)):]
+	switch t.table {
+	case meta:
+		return Task{Kind: string(t.key)}
+	case deadlines:
+		parts := split(timed, 3)
+		if parts[0] == loginOver || parts[0] == slowOver { // the rest of the key is a hash
+			parts[2] = ""
+		}
+		return Task{parts[0], parts[1], parts[2]}
+	case erasures:
+		parts := split(timed, 2)
+		return Task{erasing, parts[0], parts[1]}
+	case sessions, subjects:
+		parts := split(t.key, 2)
+		return Task{t.table.name(), parts[0], parts[1]}
+	}
+	tenant, _, _ := bytes.Cut(t.key, []byte{0})
+	return Task{Kind: t.table.name(), Tenant: string(tenant)}
+}
+
+// attempt runs a task unless it is parked, and parks it if it fails.
+func (a *apply) attempt(t task, do func() error) error {
+	if t.parked(a, a.ProposedAtNs) {
+		return nil
+	}
+	failed, err := a.isolate(t, do)
+	switch {
+	case err != nil:
+		return err
+	case failed:
+		a.put(meta, t.marker(), []byte(number(uint64(a.ProposedAtNs+int64(parkedFor)))+number(number64(a, metaVersion))))
+	case a.get(meta, t.marker()) != nil:
+		a.del(meta, t.marker())
+	}
+	return nil
+}
+
+// isolate runs a task. If the task has a fault, isolate undoes what it did, writes an audit
+// event instead, and lets the entry go on.
+func (a *apply) isolate(t task, do func() error) (failed bool, err error) {
+	undo := a.savepoint()
+	err = a.guarded(do)
+	// Nobody can act on a refusal within a TICK, so it is a fault too. Version 4 refuses the
+	// whole TICK instead, unless 0.3.0 would have stopped at it anyway.
+	var r refused
+	if !isFault(err) && !(errors.As(err, &r) && (a.corrected || a.fault != nil)) {
+		return false, err
+	}
+	undo()
+	what := t.describe()
+	if a.fault == nil { // the first is enough to log; the audit log names them all
+		a.fault = fmt.Errorf("%v: %v", what, err)
+	}
+	return true, a.recordFailedTask(what)
+}
+
+// savepoint returns a function that undoes all that the entry does from now on.
+func (a *apply) savepoint() (undo func()) {
+	writes, counters, events, fault := len(a.writes), a.counters, a.Events, a.fault
+	r := a.answer
+	id, log, seq, blobs, sessions, named := r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named
+	return func() {
+		a.truncate(writes)
+		a.counters, a.Events, a.fault = counters, events, fault
+		r.Id, r.Log, r.Seq, r.Blobs, r.Sessions, r.Named = id, log, seq, blobs, sessions, named
+	}
+}
+
+// failedTasks numbers the events of tasks that failed, above all others that a TICK derives.
+const failedTasks = 3 << 32
+
+func (a *apply) recordFailedTask(t Task) error {
+	e := &command.Event{Id: a.derived(failedTasks + uint64(len(a.writes))), Action: string(audit.CommandRefused), Result: string(audit.Refused),
+		Reason: string(Faulted), Facts: map[string]string{"command": a.Type.String()}}
+	if a.get(tenants, key(t.Tenant)) == nil {
+		t.Tenant = audit.System
+	}
+	e.Facts["task"], e.Facts["object"] = t.Kind, t.ID
+	_, err := a.append(t.Tenant, e)
+	if err == refuse(LeafRefused) { // the row's key is not text
+		e.Facts = map[string]string{"command": a.Type.String()}
+		_, err = a.append(t.Tenant, e)
+	}
+	return err
+}
+
+// eachParked calls do for the tasks that have a marker, until it returns false. A marker is
+// stale if the task's row was deleted in the meantime.
+func eachParked(r scanner, do func(t task, stale bool) bool) {
+	r.scan(meta, under("parked"), nil, func(k, _ []byte) bool {
+		parts := split(k, 3)
+		for of := range tableCount {
+			if t := (task{of, []byte(parts[2])}); of.name() == parts[1] {
+				return do(t, of != meta && r.get(of, t.key) == nil)
+			}
+		}
+		return true
+	})
+}
+
+// dropStaleMarkers deletes the markers of tasks that were cancelled while they were parked.
+func (a *apply) dropStaleMarkers() error {
+	if !a.corrected {
+		return nil
+	}
+	n := 0
+	eachParked(a, func(t task, stale bool) bool {
+		if stale {
+			a.del(meta, t.marker())
+			n++
+		}
+		return n < maxForgotten
+	})
+	return nil
+}
+
+// Parked returns up to limit tasks that have failed and are still to be done.
+func (v *View) Parked(limit int) (all []Task) {
+	eachParked(v, func(t task, stale bool) bool {
+		if !stale {
+			all = append(all, t.describe())
+		}
+		return len(all) < limit
+	})
+	return all
+}

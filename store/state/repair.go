@@ -1,0 +1,125 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// sinceCorrected is the version that corrects the rules of 0.3.0. Under earlier versions
+// their defects must be reproduced byte for byte, or old and new nodes would diverge, and
+// old backups would fail their hash check.
+const sinceCorrected = 5
+
+// metaRepaired is where the repair of what version 4 has left continues.
+var metaRepaired = []byte("repaired")
+
+// repairPending reports whether the repair can run and is not finished. It follows the
+// migrations of version 4, so that it finds every face and case in its final place.
+func repairPending(r reader) bool {
+	return number64(r, metaVersion) >= sinceCorrected && sorted(r) && wentThrough(r, metaCases) && !wentThrough(r, metaRepaired)
+}
+
+// repair visits every session once, a bounded number with each TICK, and corrects what the
+// defects of version 4 have left in its rows.
+func (a *apply) repair() error {
+	if !repairPending(a) {
+		return nil
+	}
+	return a.through(sessions, metaRepaired, func(k []byte) (bool, error) {
+		s, err := load[command.Session](a, sessions, k)
+		if err != nil {
+			return false, err
+		}
+		before := len(a.writes)
+		for _, step := range []func(*command.Session) error{a.repairApproval, a.repairEnrolment, a.repairTriage, a.renewDeadlines} {
+			if err := step(s); err != nil {
+				return false, err
+			}
+		}
+		a.trackAwaited(s)
+		return len(a.writes) > before, nil
+	})
+}
+
+// repairEnrolment gives a new number to a template whose enrolment was overwritten, or deleted
+// with another's. It writes no removal: the old number is the other face's, or has one already.
+func (a *apply) repairEnrolment(s *command.Session) error {
+	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if e, err := a.enrolmentOf(s.Tenant, t); e != nil || err != nil {
+		return err
+	}
+	list := InSubjects
+	if enrolledIn(t.Enrolled) == applicants {
+		list, err = InApplicants, a.applicant(s.Tenant, s.Subject, t, t.UntilNs, 0)
+	} else {
+		err = a.enrol(s.Tenant, InSubjects, s.Subject, t)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = a.append(s.Tenant, &command.Event{Id: a.derived(0), Action: string(audit.GalleryRebuild), ObjectType: "session", ObjectId: s.Id,
+		Subject: s.Subject, Result: string(audit.OK), Reason: "enrolment_repaired", Facts: map[string]string{"list": list}})
+	return err
+}
+
+// repairApproval reopens the case of a customer who was approved again by the very entry that
+// raised a new hit: the withdrawal of their last old hit did not see the new one.
+func (a *apply) repairApproval(s *command.Session) error {
+	if s.State != Approved {
+		return nil
+	}
+	hits, err := raisedFor(a, s.Tenant, s.Id)
+	if err != nil {
+		return err
+	}
+	for _, h := range hits {
+		if h.AtNs != s.FinishedNs {
+			continue
+		}
+		c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+		if err != nil {
+			return corrupt(cases, key(s.Tenant, s.Id), err)
+		}
+		h.Approved = true
+		if err := a.store(raised, raisedRow(s.Tenant, h), h); err != nil {
+			return err
+		}
+		e, err := a.reviewAgain(s, c.Triage, a.derived(0))
+		if err != nil {
+			return err
+		}
+		_, err = a.append(s.Tenant, e)
+		return err
+	}
+	return nil
+}
+
+// repairTriage gives a case that 0.3.0 made from a session of 0.2.0 the urgency of its reasons.
+// Such a case has the lowest priority whatever its reasons are.
+func (a *apply) repairTriage(s *command.Session) error {
+	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	t := oldTriage(c.Reasons)
+	untriaged := c.Triage.Priority == lastPriority && c.Triage.WithinNs == int64(anyTime)
+	if !(untriaged && t.Priority < lastPriority) && !(t.Second && !c.Triage.Second) {
+		return nil
+	}
+	c.Triage.Second = c.Triage.Second || t.Second
+	if err := a.hasten(c, t); err != nil {
+		return err
+	}
+	return a.saveCase(c)
+}

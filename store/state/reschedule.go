@@ -1,0 +1,93 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/command"
+)
+
+// rescheduling is the kind of deadline that gives a person's data its deadlines back, after a
+// hold or the relationship has ended, if one entry has no room for all of it. Its value is the
+// subject and the session behind which the next TICK continues.
+const rescheduling = "reschedule"
+
+// rescheduleRow has the time 0, so that it is always due and can be found by its subject.
+func rescheduleRow(tenant, subject string) []byte {
+	return deadline(0, rescheduling, &command.Session{Tenant: tenant, Id: subject})
+}
+
+// reschedule makes due whatever of a person should have been deleted by now.
+func (a *apply) reschedule(u *command.Subject) error {
+	return a.rescheduleFrom(u.Tenant, personOf(u), nil)
+}
+
+// rescheduleFrom visits the sessions of a person's first subject and then those of the linked
+// ones, as many as the entry has room for.
+func (a *apply) rescheduleFrom(tenant, person string, cursor []byte) error {
+	row, subject, after := rescheduleRow(tenant, person), person, ""
+	if len(cursor) > 0 {
+		parts := split(cursor, 2)
+		subject, after = parts[0], parts[1]
+	}
+	for a.room >= perSession {
+		if a.get(subjects, key(tenant, subject)) != nil { // a load test's may be gone
+			a.put(deadlines, keepRow(a.ProposedAtNs, tenant, subject), nil)
+		}
+		ids, more := a.some(bySubject, append(key(tenant, subject), 0), after, a.room/perSession)
+		a.room -= perSession * max(1, len(ids))
+		for _, id := range ids {
+			s, err := load[command.Session](a, sessions, key(tenant, id))
+			if err != nil {
+				return corrupt(sessions, key(tenant, id), err)
+			}
+			if err := a.renewDeadlines(s); err != nil {
+				return err
+			}
+			after = id
+		}
+		if more {
+			break
+		}
+		if subject == person {
+			subject = ""
+		}
+		next, _ := a.some(links, append(key(tenant, person), 0), subject, 1)
+		if len(next) == 0 {
+			if a.get(deadlines, row) != nil {
+				a.del(deadlines, row)
+			}
+			return nil
+		}
+		subject, after = next[0], ""
+	}
+	a.put(deadlines, row, key(subject, after))
+	return nil
+}
+
+// renewDeadlines restores the deadlines of an abandoned session's pictures and of an
+// applicant's face. TICK drops them if they come while the data must be kept.
+func (a *apply) renewDeadlines(s *command.Session) error {
+	renew := func(row []byte) {
+		if a.get(deadlines, row) == nil {
+			a.put(deadlines, row, nil)
+		}
+	}
+	if s.State == Expired && len(s.Evidence) > 0 {
+		renew(purgeRow(s))
+	}
+	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err == nil && enrolledIn(t.Enrolled) == applicants {
+		renew(faceDeadline(s.Tenant, t))
+	}
+	return err
+}
+
+// excused reports whether a session's data may lack its deadline: it is on hold, or a hold has
+// just ended.
+func excused(r reader, u *command.Subject, session string) bool {
+	return u != nil && (sessionHeld(r, u, session) ||
+		r.get(deadlines, rescheduleRow(u.Tenant, personOf(u))) != nil || r.get(deadlines, rescheduleRow(u.Tenant, u.Id)) != nil)
+}

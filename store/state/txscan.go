@@ -1,0 +1,65 @@
+package state
+
+import (
+	"bytes"
+	"slices"
+)
+
+// scan is rows.scan within a command. Under the corrected rules it sees the command's own
+// writes, as get does. Before them it sees only what earlier commands wrote.
+func (t *tx) scan(tb table, prefix, from []byte, do func(k, v []byte) bool) {
+	own := t.writtenKeys(tb, prefix, func(k []byte) bool { return bytes.Compare(k, from) >= 0 })
+	t.merge(tb, own, bytes.Compare, func(do func(k, v []byte) bool) { t.rows.scan(tb, prefix, from, do) }, do)
+}
+
+// back is rows.back within a command, and sees what scan sees.
+func (t *tx) back(tb table, prefix, to []byte, do func(k, v []byte) bool) {
+	own := t.writtenKeys(tb, prefix, func(k []byte) bool { return bytes.Compare(k, to) < 0 })
+	descending := func(a, b []byte) int { return bytes.Compare(b, a) }
+	t.merge(tb, own, descending, func(do func(k, v []byte) bool) { t.rows.back(tb, prefix, to, do) }, do)
+}
+
+// writtenKeys returns the keys in a range that the command has written or deleted.
+func (t *tx) writtenKeys(tb table, prefix []byte, inRange func(k []byte) bool) (keys [][]byte) {
+	if !t.corrected {
+		return nil
+	}
+	for i := range t.writes {
+		if w := &t.writes[i]; w.table == tb && bytes.HasPrefix(w.key, prefix) && inRange(w.key) {
+			keys = append(keys, w.key)
+		}
+	}
+	return keys
+}
+
+// merge calls do, in order, for the stored rows and the command's own. A row that do itself
+// deletes or changes is seen that way too; a row that it adds is not visited.
+func (t *tx) merge(tb table, own [][]byte, order func(a, b []byte) int, stored func(func(k, v []byte) bool), do func(k, v []byte) bool) {
+	if !t.corrected {
+		stored(do)
+		return
+	}
+	slices.SortFunc(own, order)
+	own = slices.CompactFunc(own, bytes.Equal)
+	more := true
+	visit := func(k, v []byte) {
+		if w := t.lastWrite(tb, k); w != nil {
+			v = w.value
+		}
+		more = v == nil || do(k, v)
+	}
+	stored(func(k, v []byte) bool {
+		for ; more && len(own) > 0 && order(own[0], k) <= 0; own = own[1:] {
+			if !bytes.Equal(own[0], k) {
+				visit(own[0], nil)
+			}
+		}
+		if more {
+			visit(k, v)
+		}
+		return more
+	})
+	for ; more && len(own) > 0; own = own[1:] {
+		visit(own[0], nil)
+	}
+}
