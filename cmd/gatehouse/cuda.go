@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -18,6 +19,9 @@ import (
 
 // libraryPath is where the loader looks first: it reads it when a process starts.
 const libraryPath = "LD_LIBRARY_PATH"
+
+// restartedVariable holds the id of the process that restartWithLibraries has restarted.
+const restartedVariable = "GATEHOUSE_CUDA_RESTARTED"
 
 // cudaFiles are the CUDA pack, and the folder that its libraries are unpacked into.
 type cudaFiles struct{ pack, dir string }
@@ -62,16 +66,35 @@ func (c *call) cudaRuntime() (none onnx.Library, err error) {
 	if err != nil {
 		return none, fmt.Errorf("--runtime %s: %w", c.cuda.pack, err)
 	}
-	paths := os.Getenv(libraryPath)
-	if first, _, _ := strings.Cut(paths, ":"); first != dir {
-		self, err := os.Executable()
-		if err != nil {
-			return none, err
-		}
-		// Cards are numbered as nvidia-smi does it.
-		return none, syscall.Exec(self, os.Args, append(os.Environ(), "CUDA_DEVICE_ORDER=PCI_BUS_ID", libraryPath+"="+strings.TrimSuffix(dir+":"+paths, ":")))
+	if err := restartWithLibraries(dir); err != nil {
+		return none, err
 	}
 	return onnx.Library{SOName: "libonnxruntime.so.1", Path: filepath.Join(dir, "libonnxruntime.so.1")}, nil
+}
+
+// restartWithLibraries executes the program again with dir first in the library path. It
+// returns nil if dir is first already, and never restarts a process twice.
+func restartWithLibraries(dir string) error {
+	// CUDA then numbers the GPUs as nvidia-smi does.
+	if err := os.Setenv("CUDA_DEVICE_ORDER", "PCI_BUS_ID"); err != nil {
+		return err
+	}
+	paths, pid := os.Getenv(libraryPath), strconv.Itoa(os.Getpid())
+	if first, _, _ := strings.Cut(paths, ":"); first == dir {
+		return nil
+	}
+	if os.Getenv(restartedVariable) == pid {
+		return fmt.Errorf("cannot put %s first in %s: use a directory without a colon in its path, and a program file without setuid bit or capabilities", dir, libraryPath)
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	// Setenv replaces a variable. One appended to os.Environ would lose against the old value.
+	if err := errors.Join(os.Setenv(libraryPath, strings.TrimSuffix(dir+":"+paths, ":")), os.Setenv(restartedVariable, pid)); err != nil {
+		return err
+	}
+	return syscall.Exec(self, os.Args, os.Environ())
 }
 
 // unpackCUDA checks the pack's files in dir, and takes those from the pack that are not
