@@ -187,6 +187,9 @@ func compile(env *cel.Env, r rule) (compiled, uint64, error) {
 	checked, issues := env.Compile(r.When)
 	if issues.Err() != nil {
 		e := issues.Errors()[0]
+		if e.Location.Line() < 1 { // a limit on the whole condition, such as its depth
+			return none, 0, fmt.Errorf("its condition: %s", cut(e.Message))
+		}
 		return none, 0, fmt.Errorf("line %d, column %d of its condition: %s", e.Location.Line(), e.Location.Column()+1, cut(e.Message))
 	}
 	if t := checked.OutputType(); !t.IsExactType(cel.BoolType) {
