@@ -57,6 +57,9 @@ func TestAuditorsYear(t *testing.T) {
 	if got.From != 0 || got.Leaves != got.To || got.To < 10 {
 		t.Errorf("%+v", got)
 	}
+	if out := succeed(t, "audit", "verify", first, "--trust", at("policy")); strings.Contains(out, "your state file") {
+		t.Errorf("without --state: %s", out)
+	}
 	verify(70, first, "--trust", at("policy"), "--nonce", "2026-q2-nonce")
 	verify(30, first, trusting...) // seen already
 	again := export("again.ekab", "--to", fmt.Sprint(got.To), "--nonce", "2026-q1-nonce")

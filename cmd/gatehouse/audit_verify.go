@@ -131,7 +131,9 @@ func (f *verifyFlags) run(ctx context.Context, c *call, args []string) (err erro
 		return err
 	}
 	defer state.release()
-	o.Memory = state.memory
+	if state.path != "" {
+		o.Memory = state.memory
+	}
 	in, err := openBundle(args[0])
 	if err != nil {
 		return err
