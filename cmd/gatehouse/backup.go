@@ -156,6 +156,7 @@ func advice(b *api.Backup) string {
 	switch {
 	case !b.Enabled:
 		return "There is no backup: run 'gatehouse backup enable'."
+	case b.Index == nil: // the caller's tenant does not run the cluster
 	case or(b.LagSeconds, 0) > 60, or(b.PicturesLagSeconds, 0) > archive.PicturesLate.Seconds():
 		return "The backup is late: check that the folders are mounted, writable and not full."
 	case b.DrilledAt == nil || time.Since(*b.DrilledAt) > drillAge:
@@ -166,6 +167,9 @@ func advice(b *api.Backup) string {
 
 func describeBackup(b *api.Backup) string {
 	var w strings.Builder
+	if b.Enabled && b.Index == nil {
+		return "There is a backup. Only the tenant that runs the cluster sees its state.\n"
+	}
 	if b.Enabled {
 		line(&w, "data", or(b.Target, "elsewhere"))
 		line(&w, "keys", or(b.KeysTarget, "elsewhere"))

@@ -18,7 +18,7 @@ func keysCommands() []command {
 			manual: `
 Prints for each level of keys when the oldest was made, and how many are still to be
 replaced. Every key is replaced when it is a year old, in the background. Requires the
-role platform_admin or monitor.
+role platform_admin, or monitor in the tenant that runs the cluster.
 
 Example:
   gatehouse keys status`,
@@ -99,6 +99,9 @@ func toReplace(k *api.Keys) (n int) {
 }
 
 func describeLevels(k *api.Keys) string {
+	if len(k.Levels) == 0 {
+		return "Only the tenant that runs the cluster sees its keys.\n"
+	}
 	var w strings.Builder
 	for _, l := range k.Levels {
 		text := plural(l.Keys, "key")

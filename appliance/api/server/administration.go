@@ -220,7 +220,16 @@ func sealSlot(slot keys.Slot) api.SealSlot {
 }
 
 func (s *server) GetSealStatus(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(access.Caller) error { return s.showSeal(w) })
+	s.handle(w, r, func(c access.Caller) error {
+		platform, err := s.platform(c)
+		if err != nil {
+			return err
+		}
+		if !platform { // how the node is unsealed concerns only those who run it
+			return show(w, http.StatusOK, api.Seal{Sealed: s.Admin.SealStatus().Sealed, Slots: []api.SealSlot{}})
+		}
+		return s.showSeal(w)
+	})
 }
 
 func (s *server) SealNode(w http.ResponseWriter, r *http.Request) {

@@ -20,11 +20,12 @@ func (s *server) GetBackup(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// backup as this node sees it; where it goes only the cluster's own tenant may know.
+// backup writes the state of the backup as this node sees it. A tenant that does not run the
+// cluster learns only whether there is one: index and lag show the work of other tenants.
 func (s *server) backup(w http.ResponseWriter, platform bool) error {
 	b := s.Backup.Status()
-	if b.Target == "" {
-		return show(w, http.StatusOK, api.Backup{})
+	if b.Target == "" || !platform {
+		return show(w, http.StatusOK, api.Backup{Enabled: b.Target != ""})
 	}
 	index, lag, pictures := int64(b.Index), b.Lag.Seconds(), b.PicturesLag.Seconds()
 	out := api.Backup{Enabled: true, Index: &index, LagSeconds: &lag, PicturesLagSeconds: &pictures}
@@ -36,9 +37,7 @@ func (s *server) backup(w http.ResponseWriter, platform bool) error {
 		at := b.Drilled.UTC()
 		out.DrilledAt = &at
 	}
-	if platform {
-		out.Target, out.KeysTarget, out.Error = &b.Target, &b.Keys, some(b.Problem)
-	}
+	out.Target, out.KeysTarget, out.Error = &b.Target, &b.Keys, some(b.Problem)
 	return show(w, http.StatusOK, out)
 }
 

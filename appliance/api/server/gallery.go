@@ -16,7 +16,7 @@ func (s *server) GetGallery(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return err
 		}
-		return show(w, http.StatusOK, galleryOf(stats))
+		return s.showGallery(w, c, http.StatusOK, stats)
 	})
 }
 
@@ -35,7 +35,7 @@ func (s *server) RebuildGallery(w http.ResponseWriter, r *http.Request, params a
 		if err != nil {
 			return err
 		}
-		return show(w, http.StatusAccepted, galleryOf(stats))
+		return s.showGallery(w, c, http.StatusAccepted, stats)
 	})
 }
 
@@ -65,6 +65,20 @@ func (s *server) VerifyGallery(w http.ResponseWriter, r *http.Request, params ap
 				Damaged: report.Damaged, Missing: report.Missing, Different: report.Different, Extra: report.Extra, First: some(report.First)})
 		})
 	})
+}
+
+// showGallery writes the statistics of the caller's gallery. The snapshot's index is one of
+// the Raft log, which shows the work of other tenants.
+func (s *server) showGallery(w http.ResponseWriter, c access.Caller, code int, stats *identify.Stats) error {
+	platform, err := s.platform(c)
+	if err != nil {
+		return err
+	}
+	out := galleryOf(stats)
+	if !platform {
+		out.SnapshotIndex = nil
+	}
+	return show(w, code, out)
 }
 
 func galleryOf(s *identify.Stats) api.Gallery {

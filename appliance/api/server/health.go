@@ -45,6 +45,9 @@ func (s *server) platform(c access.Caller) (runs bool, err error) {
 	if c.Client == "" {
 		return false, nil
 	}
+	if c.Has(access.PlatformAdmin) {
+		return true, nil
+	}
 	return runs, s.Sources.State.View(func(v *state.View) (err error) { runs, err = v.Platform(c.Tenant); return err })
 }
 

@@ -8,7 +8,16 @@ import (
 )
 
 func (s *server) GetKeys(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(access.Caller) error { return s.keys(w, r) })
+	s.handle(w, r, func(c access.Caller) error {
+		platform, err := s.platform(c)
+		if err != nil {
+			return err
+		}
+		if !platform { // the keys are the cluster's, and their number is that of the tenants
+			return show(w, http.StatusOK, api.Keys{Levels: []api.KeyLevel{}})
+		}
+		return s.keys(w, r)
+	})
 }
 
 func (s *server) RotateKeys(w http.ResponseWriter, r *http.Request) {
