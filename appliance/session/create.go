@@ -142,10 +142,13 @@ func (s *Service) time() (now time.Time, err error) {
 }
 
 // asCreated gives a session as it was when it was made, so that a request
-// repeated later gets the same answer.
+// repeated later gets the same answer. It fails if the subject was erased since.
 func (s *Service) asCreated(c access.Caller, session string) (*Session, error) {
 	row, err := s.session(c.Tenant, session)
 	if err != nil {
+		return nil, err
+	}
+	if _, err := s.Person(c.Tenant, row.Subject); err != nil {
 		return nil, err
 	}
 	return &Session{Session: &command.Session{Id: row.Id, Tenant: row.Tenant, Subject: row.Subject, Kind: row.Kind, Batch: row.Batch,

@@ -4,11 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"gatehouse/appliance/access"
 	"gatehouse/appliance/decide"
 	"gatehouse/appliance/problem"
+	"gatehouse/appliance/screen"
 	"gatehouse/appliance/verify"
 	"gatehouse/engine"
 	"gatehouse/store/command"
@@ -93,7 +95,7 @@ func (s *Service) Get(ctx context.Context, c access.Caller, session string) (*Se
 	if err != nil {
 		return nil, err
 	}
-	return veil(c, x), nil
+	return redact(c, x), nil
 }
 
 func (s *Service) shown(row *command.Session) (*Session, error) {
@@ -124,8 +126,21 @@ func (s *Service) shown(row *command.Session) (*Session, error) {
 	if out.Case, out.Votes, err = s.Reviewed(row.Tenant, row.Id); err != nil {
 		return nil, err
 	}
-	out.Decision, err = decisionOf(u, row, result)
-	return out, err
+	if out.Decision, err = decisionOf(u, row, result); err != nil {
+		return nil, err
+	}
+	explainLaterHit(out)
+	return out, nil
+}
+
+// explainLaterHit adds the reason why a session that the rules approved is not approved any
+// more: a screening list that was activated later names the person.
+func explainLaterHit(x *Session) {
+	d := x.Decision
+	if x.State != state.Approved && len(d.Reasons) == 0 && slices.Contains(x.Reasons, screen.HitReason) {
+		d.Reasons = []Reason{{Rule: string(state.ListChanged), Signal: decide.NoHit, Outcome: state.InReview, Class: decide.Look,
+			Text: "a screening list that changed after the decision names somebody who could be this person"}}
+	}
 }
 
 func decisionOf(u *keys.Subject, row *command.Session, r *command.Result) (*Decision, error) {
@@ -199,8 +214,23 @@ func Settled(state_ string) bool {
 	return true
 }
 
-// Wait until the session is no longer being worked on, or for at most d.
-func (s *Service) Wait(ctx context.Context, c access.Caller, session string, d time.Duration) (*Session, error) {
+// Until selects the decision that a caller waits for.
+type Until int
+
+const (
+	UntilDecided Until = iota // the decision of the rules, which may be a review
+	UntilFinal                // also the decision of a reviewer
+)
+
+// Reached reports whether a session in this state has the awaited decision, or has ended
+// without one.
+func (u Until) Reached(state_ string) bool {
+	return Settled(state_) && (u != UntilFinal || state_ != state.InReview)
+}
+
+// Wait returns the session once it has the awaited decision or needs another picture, or
+// after d.
+func (s *Service) Wait(ctx context.Context, c access.Caller, session string, d time.Duration, until Until) (*Session, error) {
 	changed, stop := s.Jobs.Watch(session)
 	defer stop()
 	limit := time.NewTimer(d)
@@ -210,7 +240,7 @@ func (s *Service) Wait(ctx context.Context, c access.Caller, session string, d t
 		if err != nil {
 			return nil, err
 		}
-		if d <= 0 || Settled(row.State) || Returned(row) {
+		if d <= 0 || until.Reached(row.State) || Returned(row) {
 			return s.Get(ctx, c, session)
 		}
 		select {

@@ -74,8 +74,12 @@ func (s *Service) shownTo(ctx context.Context, c access.Caller, row *command.Ses
 	}
 	if !Staff(c) {
 		kept.Likeness, kept.Screening = nil, nil
-		if row.State != state.Approved && !c.First {
-			if kept.Face, err = veilFace(kept.Face); err != nil {
+		x, err := s.shown(row)
+		if err != nil {
+			return nil, err
+		}
+		if mustRedact(c, x) || x.Decision == nil {
+			if kept.Face, err = redactFace(kept.Face); err != nil {
 				return nil, err
 			}
 		}

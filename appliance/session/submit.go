@@ -65,6 +65,19 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 	return s.add(row)
 }
 
+// CheckNotErased fails if the session's subject was erased. A repeated request must then
+// fail like a new one.
+func (s *Service) CheckNotErased(ctx context.Context, c access.Caller, session string) error {
+	if err := s.Cluster.Read(ctx); err != nil {
+		return err
+	}
+	row, err := s.session(c.Tenant, session)
+	if err == nil {
+		_, err = s.Person(c.Tenant, row.Subject)
+	}
+	return err
+}
+
 // missing names the evidence that a session lacks.
 func missing(row *command.Session, err error) error {
 	for _, slot := range state.Required() {

@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -200,9 +201,13 @@ func (s *server) GetSession(w http.ResponseWriter, r *http.Request, id api.Sessi
 		if err != nil {
 			return err
 		}
+		until, err := waitUntil(params.Until)
+		if err != nil {
+			return err
+		}
 		found, err := s.Sessions.Get(r.Context(), c, id)
-		if err == nil && d > 0 && !session.Settled(found.State) {
-			found, err = s.await(r, c, id, d)
+		if err == nil && d > 0 && !until.Reached(found.State) {
+			found, err = s.await(r, c, id, d, until)
 		}
 		if err != nil {
 			return err
@@ -211,7 +216,10 @@ func (s *server) GetSession(w http.ResponseWriter, r *http.Request, id api.Sessi
 			return problem.New(problem.BadValue, "If-None-Match must have at most %d characters", maxTag).In("If-None-Match")
 		}
 		said := s.reader(r)
-		tag := etag(found, said)
+		tag, err := etag(found, said)
+		if err != nil {
+			return err
+		}
 		w.Header().Set("ETag", tag)
 		if params.IfNoneMatch != nil && *params.IfNoneMatch == tag {
 			w.WriteHeader(http.StatusNotModified)
@@ -221,16 +229,26 @@ func (s *server) GetSession(w http.ResponseWriter, r *http.Request, id api.Sessi
 	})
 }
 
-// maxTag of If-None-Match; ours have some ten characters.
+// waitUntil parses the parameter until.
+func waitUntil(until *api.WaitUntil) (session.Until, error) {
+	switch {
+	case until == nil, *until == api.WaitUntilDecided:
+		return session.UntilDecided, nil
+	case *until == api.WaitUntilFinal:
+		return session.UntilFinal, nil
+	}
+	return 0, problem.New(problem.BadValue, "until must be decided or final").In("until")
+}
+
+// maxTag of If-None-Match; ours have 20 characters.
 const maxTag = 128
 
-// etag of a session as it is shown in a language.
-func etag(x *session.Session, said reader) string {
-	tag := strconv.FormatUint(x.Revision, 36) + map[bool]string{true: "p", false: ""}[x.Processing]
-	if said.Tag != "en" {
-		tag += "-" + said.Tag
-	}
-	return `W/"` + tag + `"`
+// etag hashes a session as the caller sees it. The session's revision would not do: it is an
+// index of the Raft log, which shows how busy other tenants are.
+func etag(x *session.Session, said reader) (string, error) {
+	b, err := json.Marshal(shown(x, said))
+	sum := sha256.Sum256(append(b, said.Tag...))
+	return fmt.Sprintf(`W/"%x"`, sum[:8]), err
 }
 
 func (s *server) PutEvidence(w http.ResponseWriter, r *http.Request, id api.SessionID, slot api.SlotName, params api.PutEvidenceParams) {
@@ -296,6 +314,10 @@ func (s *server) SubmitSession(w http.ResponseWriter, r *http.Request, id api.Se
 		if err != nil {
 			return err
 		}
+		until, err := waitUntil(params.Until)
+		if err != nil {
+			return err
+		}
 		if err := noBody(r); err != nil {
 			return err
 		}
@@ -308,11 +330,14 @@ func (s *server) SubmitSession(w http.ResponseWriter, r *http.Request, id api.Se
 			return err
 		}
 		if again == nil {
-			if err := s.submit(r, c, id, idem); err != nil {
-				return err
-			}
+			err = s.submit(r, c, id, idem)
+		} else {
+			err = s.Sessions.CheckNotErased(r.Context(), c, id)
 		}
-		return s.decided(w, r, c, id, d)
+		if err != nil {
+			return err
+		}
+		return s.decided(w, r, c, id, d, until)
 	})
 }
 
@@ -326,18 +351,23 @@ func noBody(r *http.Request) error {
 	return nil
 }
 
-// decided waits and shows a session: 200 once it is settled, else 202.
-func (s *server) decided(w http.ResponseWriter, r *http.Request, c access.Caller, id string, d time.Duration) error {
-	found, err := s.await(r, c, id, d)
+// decided waits and shows a session: 200 once it has the awaited decision or needs another
+// picture, else 202.
+func (s *server) decided(w http.ResponseWriter, r *http.Request, c access.Caller, id string, d time.Duration, until session.Until) error {
+	found, err := s.await(r, c, id, d, until)
 	if err != nil {
 		return err
 	}
 	code := http.StatusAccepted
-	if session.Settled(found.State) || session.Returned(found.Session) {
+	if until.Reached(found.State) || session.Returned(found.Session) {
 		code = http.StatusOK
 	}
 	said := s.reader(r)
-	w.Header().Set("ETag", etag(found, said))
+	tag, err := etag(found, said)
+	if err != nil {
+		return err
+	}
+	w.Header().Set("ETag", tag)
 	w.Header().Set("Location", "/v1/sessions/"+id)
 	return show(w, code, s.placed(c, shown(found, said)))
 }
@@ -359,22 +389,26 @@ func (s *server) known(c access.Caller) bool {
 }
 
 // await the decision for at most d, or until the node stops.
-func (s *server) await(r *http.Request, c access.Caller, id string, d time.Duration) (*session.Session, error) {
+func (s *server) await(r *http.Request, c access.Caller, id string, d time.Duration, until session.Until) (*session.Session, error) {
 	if s.Stopping.Err() != nil {
 		d = 0
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	defer context.AfterFunc(s.Stopping, cancel)()
-	found, err := s.Sessions.Wait(ctx, c, id, d)
+	found, err := s.Sessions.Wait(ctx, c, id, d, until)
 	if err == nil && !s.known(c) {
 		return nil, problem.New(problem.Unauthorized, "the credential was revoked")
 	}
 	return found, err
 }
 
-func (s *server) StreamSession(w http.ResponseWriter, r *http.Request, id api.SessionID, _ api.StreamSessionParams) {
+func (s *server) StreamSession(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.StreamSessionParams) {
 	s.handle(w, r, func(c access.Caller) error {
+		until, err := waitUntil(params.Until)
+		if err != nil {
+			return err
+		}
 		changed, stop := s.Sessions.Jobs.Watch(id)
 		defer stop()
 		found, err := s.Sessions.Get(r.Context(), c, id)
@@ -392,7 +426,11 @@ func (s *server) StreamSession(w http.ResponseWriter, r *http.Request, id api.Se
 		defer beat.Stop()
 		sent, said := "", s.reader(r)
 		for {
-			if tag := etag(found, said); tag != sent {
+			tag, err := etag(found, said)
+			if err != nil {
+				return err
+			}
+			if tag != sent {
 				b, err := json.Marshal(shown(found, said))
 				if err != nil {
 					return err
@@ -400,7 +438,7 @@ func (s *server) StreamSession(w http.ResponseWriter, r *http.Request, id api.Se
 				fmt.Fprintf(w, "id: %s\nevent: session\ndata: %s\n\n", tag, b)
 				sent = tag
 			}
-			if control.Flush() != nil || session.Settled(found.State) {
+			if control.Flush() != nil || until.Reached(found.State) {
 				return nil
 			}
 			select {
@@ -446,9 +484,7 @@ func (s *server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 			return err
 		}
 		if !session.Staff(c) {
-			for i, v := range votes {
-				votes[i] = session.Untold(v)
-			}
+			votes = session.RedactVotes(votes)
 		}
 		out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Review: reviewed(votes), Screening: screening(kept.Screening, false), Test: some(c.Test != "")}
 		if l := kept.Likeness; l != nil {

@@ -64,7 +64,11 @@ func shown(x *session.Session, said reader) api.Session {
 	if x.Decision != nil {
 		out.Decision = decision(x.Decision, x.Reasons, said)
 		out.Case, out.Review = some(x.Case), reviewed(x.Votes)
-		if out.Review != nil && !said.today { // it has one outcome: that which counts
+		switch { // version 1 has a single outcome: the one that counts now
+		case said.today:
+		case x.State == state.InReview:
+			out.Decision.Outcome = api.DecisionOutcomeReview
+		case out.Review != nil:
 			out.Decision.Outcome = api.DecisionOutcome(out.Review.Outcome)
 		}
 		tell(out.Decision, out.State, said)
@@ -132,7 +136,7 @@ func decision(d *session.Decision, codes []string, said reader) *api.Decision {
 		}
 	}
 	for i, r := range d.Reasons {
-		if r.Customer != "" && i < len(codes) && (said.Tag != "en" || said.Own(codes[i])) { // else it is kept with the decision
+		if r.Class != "" && i < len(codes) && (r.Customer == "" || said.Tag != "en" || said.Own(codes[i])) { // else it is kept with the decision
 			r.Customer = said.Say(codes[i], string(r.Class))
 		}
 		out.Reasons = append(out.Reasons, api.Reason{Rule: r.Rule, Signal: r.Signal, Outcome: api.DecisionOutcome(r.Outcome),

@@ -28,6 +28,10 @@ func (s *server) Verify(w http.ResponseWriter, r *http.Request, params api.Verif
 		if err != nil {
 			return err
 		}
+		until, err := waitUntil(params.Until)
+		if err != nil {
+			return err
+		}
 		r.Body = http.MaxBytesReader(w, r.Body, 3*int64(picture.DefaultLimits().Bytes)+formRoom)
 		parts, err := newForm(r)
 		if err != nil {
@@ -55,7 +59,7 @@ func (s *server) Verify(w http.ResponseWriter, r *http.Request, params api.Verif
 		if err != nil && !errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
 			return err
 		}
-		return s.decided(w, r, c, id, d)
+		return s.decided(w, r, c, id, d, until)
 	})
 }
 
