@@ -38,6 +38,9 @@ type Config struct {
 	Once bool
 	// Dial connects to the node; nil: as this machine does.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Version1 asks for the answers of API version 1, as release 0.2.0 gave them: without
+	// retakes, withheld reasons and the members that were added since.
+	Version1 bool
 }
 
 // Client calls one node, or the nodes of one cluster. It may be used by many
@@ -47,6 +50,7 @@ type Client struct {
 	at        atomic.Uint32 // which of them is asked
 	key       string
 	impatient bool // sends a request once
+	version1  bool
 	http      *http.Client
 	long      *http.Client // waits for an answer as long as the connection lives
 }
@@ -115,6 +119,7 @@ func New(c Config) (*Client, error) {
 		servers:   servers,
 		key:       c.Key,
 		impatient: c.Once,
+		version1:  c.Version1,
 		http:      caller(answerTimeout),
 		long:      caller(0),
 	}, nil

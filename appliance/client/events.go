@@ -19,8 +19,13 @@ const maxEvent = 1 << 20
 // Events gives a session at once and at each of its changes, until it is
 // decided or the node ends the stream.
 func (c *Client) Events(ctx context.Context, session string) iter.Seq2[*api.Session, error] {
+	return c.EventsUntil(ctx, session, api.WaitUntilDecided)
+}
+
+// EventsUntil is like Events. With api.WaitUntilFinal it goes on until a reviewer has decided.
+func (c *Client) EventsUntil(ctx context.Context, session string, until api.WaitUntil) iter.Seq2[*api.Session, error] {
 	return func(yield func(*api.Session, error) bool) {
-		r := get("v1", "sessions", session, "events")
+		r := get("v1", "sessions", session, "events").until(until)
 		r.header = map[string][]string{"Accept": {"text/event-stream"}}
 		resp, err := c.send(ctx, r)
 		if err != nil {

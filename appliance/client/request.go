@@ -77,6 +77,14 @@ func (r request) wait(d time.Duration) request {
 	return r.with("wait", d.String())
 }
 
+// until omits the default, because nodes of 0.3.0 and earlier refuse the parameter.
+func (r request) until(u api.WaitUntil) request {
+	if u == api.WaitUntilDecided {
+		return r
+	}
+	return r.with("until", string(u))
+}
+
 func (r request) purpose(p api.Purpose) request {
 	r.header = http.Header{"Purpose": {string(p)}}
 	return r
@@ -109,7 +117,9 @@ func (c *Client) once(ctx context.Context, r request) (*http.Response, error) {
 	for name, values := range r.header {
 		req.Header[name] = values
 	}
-	req.Header.Set("Gatehouse-Version", string(api.ApiVersionN2))
+	if !c.version1 { // version 1 is the absence of the header
+		req.Header.Set("Gatehouse-Version", string(api.ApiVersionN2))
+	}
 	if c.key != "" {
 		req.Header.Set("Authorization", "Bearer "+c.key)
 	}

@@ -55,7 +55,12 @@ func (c *Client) FindSessions(ctx context.Context, q SessionQuery, cursor string
 
 // Session gives one session; with wait, when it is decided or after that time.
 func (c *Client) Session(ctx context.Context, session string, wait time.Duration) (*api.Session, error) {
-	return ask[api.Session](ctx, c, get("v1", "sessions", session).wait(wait))
+	return c.SessionUntil(ctx, session, wait, api.WaitUntilDecided)
+}
+
+// SessionUntil is like Session. With api.WaitUntilFinal it also waits for a reviewer's decision.
+func (c *Client) SessionUntil(ctx context.Context, session string, wait time.Duration, until api.WaitUntil) (*api.Session, error) {
+	return ask[api.Session](ctx, c, get("v1", "sessions", session).wait(wait).until(until))
 }
 
 // PutEvidence uploads a picture as it is read.
@@ -100,12 +105,22 @@ func (f *failing) Read(b []byte) (int, error) {
 
 // Submit has the evidence verified.
 func (c *Client) Submit(ctx context.Context, key, session string, wait time.Duration) (*api.Session, error) {
-	return ask[api.Session](ctx, c, post("v1", "sessions", session, "submit").wait(wait).keyed(key))
+	return c.SubmitUntil(ctx, key, session, wait, api.WaitUntilDecided)
+}
+
+// SubmitUntil is like Submit. With api.WaitUntilFinal it also waits for a reviewer's decision.
+func (c *Client) SubmitUntil(ctx context.Context, key, session string, wait time.Duration, until api.WaitUntil) (*api.Session, error) {
+	return ask[api.Session](ctx, c, post("v1", "sessions", session, "submit").wait(wait).until(until).keyed(key))
 }
 
 // Verify does a whole verification in one call.
 func (c *Client) Verify(ctx context.Context, key string, wait time.Duration, v Verification) (*api.Session, error) {
-	r := post("v1", "verifications").wait(wait).keyed(key)
+	return c.VerifyUntil(ctx, key, wait, api.WaitUntilDecided, v)
+}
+
+// VerifyUntil is like Verify. With api.WaitUntilFinal it also waits for a reviewer's decision.
+func (c *Client) VerifyUntil(ctx context.Context, key string, wait time.Duration, until api.WaitUntil, v Verification) (*api.Session, error) {
+	r := post("v1", "verifications").wait(wait).until(until).keyed(key)
 	var err error
 	if r.body, err = v.body(r.key); err != nil {
 		return nil, err

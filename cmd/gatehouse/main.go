@@ -137,10 +137,13 @@ func dispatch(ctx context.Context, args []string, out *output, errOut io.Writer)
 		c.page(out)
 		return exitDone
 	}
+	if err != nil {
+		err = fmt.Errorf("%w: %v", errUsage, err)
+	} else if c.online {
+		err = call.node.chooseVersion(c.name)
+	}
 	if err == nil {
 		err = do(ctx, call, files)
-	} else {
-		err = fmt.Errorf("%w: %v", errUsage, err)
 	}
 	switch {
 	case err == nil, errors.Is(err, errReported):

@@ -117,6 +117,26 @@ func defineWait(fs *flag.FlagSet) *time.Duration {
 	return fs.Duration("wait", 0, "wait up to this `TIME` for the decision, at most 30s")
 }
 
+// defineUntil defines --until, which selects the decision to wait for.
+func defineUntil(fs *flag.FlagSet) *api.WaitUntil {
+	until := api.WaitUntilDecided
+	fs.Func("until", "`DECISION` to wait for: decided (default; that of the rules, which may be review) or final (also that of a reviewer)", func(text string) error {
+		if until = api.WaitUntil(text); !until.Valid() {
+			return errors.New("use decided or final")
+		}
+		return nil
+	})
+	return &until
+}
+
+// checkUntil refuses --until final without --wait, which would return at once.
+func checkUntil(until api.WaitUntil, wait time.Duration) error {
+	if until == api.WaitUntilFinal && wait == 0 {
+		return fmt.Errorf("%w: --until final needs --wait TIME", errUsage)
+	}
+	return nil
+}
+
 // longestWait is the contract's.
 const longestWait = 30 * time.Second
 

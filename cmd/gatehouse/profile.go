@@ -33,7 +33,8 @@ type profileNode struct {
 }
 
 const (
-	profileVariable = "GATEHOUSE_PROFILE"
+	profileVariable    = "GATEHOUSE_PROFILE"
+	apiVersionVariable = "GATEHOUSE_API_VERSION"
 	// maxProfile bytes of a profile, a CA or a key: a chain of certificates has
 	// less.
 	maxProfile = 64 << 10
@@ -41,7 +42,8 @@ const (
 
 // nodeFlags are those of every command that calls a node.
 type nodeFlags struct {
-	profile, server, ca, keyFile string
+	profile, server, ca, keyFile, apiVersion string
+	version1                                 bool // set by chooseVersion
 }
 
 func (n *nodeFlags) define(fs *flag.FlagSet) {
@@ -49,6 +51,22 @@ func (n *nodeFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&n.server, "server", "", "call the node at this `URL` instead of the profile's, with the profile's key; separate several nodes with commas")
 	fs.StringVar(&n.ca, "ca", "", "trust this PEM `FILE` instead of the profile's CA")
 	fs.StringVar(&n.keyFile, "key-file", "", "read the API key from this `FILE` (- is stdin) instead of the profile")
+	fs.StringVar(&n.apiVersion, "api-version", "", "API `VERSION`: 2, or 1 for the exit codes and fields that the session commands had in release 0.2.0 (default: $"+apiVersionVariable+", else 2)")
+}
+
+// chooseVersion reads --api-version or its variable. Version 1 applies to the session commands
+// only. The others have merely gained fields since 0.2.0, such as alarms, which a variable that
+// was set for an old script must not hide.
+func (n *nodeFlags) chooseVersion(command string) error {
+	source, version := "--api-version", n.apiVersion
+	if version == "" {
+		source, version = apiVersionVariable, os.Getenv(apiVersionVariable)
+	}
+	if version != "" && version != "1" && version != "2" {
+		return fmt.Errorf("%w: %s must be 1 or 2, not %q", errUsage, source, version)
+	}
+	n.version1 = version == "1" && strings.HasPrefix(command, "session ")
+	return nil
 }
 
 // path of the profile, and whether it was named.
@@ -113,7 +131,9 @@ func (n *nodeFlags) client() (*client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return p.client()
+	config := p.config()
+	config.Version1 = n.version1
+	return client.New(config)
 }
 
 // server of a profile, called by itself.
@@ -172,9 +192,11 @@ func (p *profile) only(servers string) profile {
 	return one
 }
 
-func (p *profile) client() (*client.Client, error) {
+func (p *profile) client() (*client.Client, error) { return client.New(p.config()) }
+
+func (p *profile) config() client.Config {
 	all := p.only(p.servers())
-	return client.New(client.Config{Server: all.Server, CA: []byte(all.CA), Key: p.Key})
+	return client.Config{Server: all.Server, CA: []byte(all.CA), Key: p.Key}
 }
 
 func readProfile(path string) (p profile, err error) {

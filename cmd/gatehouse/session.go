@@ -57,8 +57,10 @@ Example:
 			manual: `
 Uploads a picture of at most 100 MiB into a slot: document_front, document_back, selfie,
 or liveness_frame_1 to liveness_frame_5. It may be a ` + format.Names() + `.
-Uploading the same picture again does not count as another attempt.
-Exits with 3 if the picture or the slot is refused, also if a selfie must be taken again.
+Uploading the same picture again does not count as another attempt, unless it was
+submitted and returned for a retake.
+Exits with 3 if the picture or the slot is refused, also if a selfie must be taken again
+(not with --api-version 1).
 
 Example:
   gatehouse session put ses_06c2t0e6o1qk5f3b2a1s9d8f7g selfie selfie.jpg`,
@@ -68,17 +70,19 @@ Example:
 			name: "session submit", args: "SESSION", online: true, summary: "start the verification of the evidence",
 			manual: `
 Submits the session and prints its state. With --wait it first waits for the
-decision, up to that time.
+decision, up to that time; with --until final also for that of a reviewer.
 
 Example:
   gatehouse session submit ses_06c2t0e6o1qk5f3b2a1s9d8f7g --wait 10s`,
 			flags: func(fs *flag.FlagSet) func(context.Context, *call, []string) error {
-				wait, key := defineWait(fs), defineKey(fs)
+				wait, until, key := defineWait(fs), defineUntil(fs), defineKey(fs)
 				return func(ctx context.Context, c *call, args []string) error {
-					if err := cmp.Or(arguments(args, "SESSION"), checkWait(*wait)); err != nil {
+					if err := cmp.Or(arguments(args, "SESSION"), checkWait(*wait), checkUntil(*until, *wait)); err != nil {
 						return err
 					}
-					return with(c, func(n *client.Client) (*api.Session, error) { return n.Submit(ctx, *key, args[0], *wait) }, describeSession)
+					return with(c, func(n *client.Client) (*api.Session, error) {
+						return n.SubmitUntil(ctx, *key, args[0], *wait, *until)
+					}, describeSession)
 				}
 			},
 		},
@@ -93,6 +97,9 @@ If a picture must be taken again, nothing is decided: the command says which one
 why, and exits with code 3. Send a new picture with 'session put', then run
 'session submit'. The session keeps the other pictures.
 
+With --api-version 1 the command behaves as in release 0.2.0: such a session goes to
+review, or has a failure if the file cannot be used, and the exit code is 0.
+
 If the answer was lost, run the same command again with the same --idempotency-key
 and --consent-given-at. It continues where the first one stopped.
 
@@ -105,7 +112,7 @@ Example:
 				fs.StringVar(&files.document, "document", "", "`FILE` with a picture of the document's data page or front")
 				fs.StringVar(&files.back, "document-back", "", "`FILE` with a picture of the document's back")
 				fs.StringVar(&files.selfie, "selfie", "", "`FILE` with a picture of the person")
-				wait := defineWait(fs)
+				wait, until := defineWait(fs), defineUntil(fs)
 				return func(ctx context.Context, c *call, args []string) error {
 					if files.document == "" || files.selfie == "" || len(args) > 0 {
 						return fmt.Errorf("%w: it needs --document FILE and --selfie FILE", errUsage)
@@ -113,7 +120,7 @@ Example:
 					if err := checkWait(*wait); err != nil {
 						return err
 					}
-					return sessionVerify(ctx, c, &s, files, *wait)
+					return sessionVerify(ctx, c, &s, files, *wait, *until)
 				}
 			},
 		},
@@ -223,7 +230,7 @@ func sessionPut(ctx context.Context, c *call, args []string) error {
 	})
 }
 
-func sessionVerify(ctx context.Context, c *call, s *newSession, files verifyFiles, wait time.Duration) error {
+func sessionVerify(ctx context.Context, c *call, s *newSession, files verifyFiles, wait time.Duration, until api.WaitUntil) error {
 	request, err := s.request(time.Now())
 	if err != nil {
 		return err
@@ -245,10 +252,10 @@ func sessionVerify(ctx context.Context, c *call, s *newSession, files verifyFile
 	}
 	var done *api.Session
 	err = with(c, func(n *client.Client) (_ *api.Session, err error) {
-		done, err = n.Verify(ctx, *s.key, wait, v)
+		done, err = n.VerifyUntil(ctx, *s.key, wait, until, v)
 		return done, err
 	}, describeSession)
-	if err != nil {
+	if err != nil || c.node.version1 { // 0.2.0 exits with 0 if a picture is returned
 		return err
 	}
 	return files.returned(c, done)

@@ -22,17 +22,18 @@ func sessionReadCommands() []command {
 			manual: `
 Prints the state, the evidence, the decision with its reasons, every signal with its
 threshold, the time of each stage, and the position in the audit log. It contains no
-personal data. With --wait it first waits for the decision, up to that time.
+personal data. With --wait it first waits for the decision, up to that time; with
+--until final also for that of a reviewer.
 
 Example:
   gatehouse session get ses_06c2t0e6o1qk5f3b2a1s9d8f7g --wait 10s --json`,
 			flags: func(fs *flag.FlagSet) func(context.Context, *call, []string) error {
-				wait := defineWait(fs)
+				wait, until := defineWait(fs), defineUntil(fs)
 				return func(ctx context.Context, c *call, args []string) error {
-					if err := cmp.Or(arguments(args, "SESSION"), checkWait(*wait)); err != nil {
+					if err := cmp.Or(arguments(args, "SESSION"), checkWait(*wait), checkUntil(*until, *wait)); err != nil {
 						return err
 					}
-					return with(c, func(n *client.Client) (*api.Session, error) { return n.Session(ctx, args[0], *wait) }, describeSession)
+					return with(c, func(n *client.Client) (*api.Session, error) { return n.SessionUntil(ctx, args[0], *wait, *until) }, describeSession)
 				}
 			},
 		},
@@ -68,12 +69,16 @@ Example:
 			name: "session events", args: "SESSION", online: true, summary: "follow a session until it is decided",
 			manual: `
 Prints the session's current state and every change, and ends when the session is
-decided. With --json each is one line of JSON. The node ends the stream after ten
-minutes; a message on stderr says so.
+decided. With --until final it goes on while the session is in review. With --json
+each is one line of JSON. The node ends the stream after ten minutes; a message on
+stderr says so.
 
 Example:
   gatehouse session events ses_06c2t0e6o1qk5f3b2a1s9d8f7g`,
-			flags: func(*flag.FlagSet) func(context.Context, *call, []string) error { return sessionEvents },
+			flags: func(fs *flag.FlagSet) func(context.Context, *call, []string) error {
+				until := defineUntil(fs)
+				return func(ctx context.Context, c *call, args []string) error { return sessionEvents(ctx, c, args, *until) }
+			},
 		},
 		{
 			name: "session result", args: "SESSION --purpose WHY", online: true, summary: "show what was read from the document and measured on the face",
@@ -188,7 +193,7 @@ func describeSessions(all *api.Sessions) string {
 	return w.String()
 }
 
-func sessionEvents(ctx context.Context, c *call, args []string) error {
+func sessionEvents(ctx context.Context, c *call, args []string, until api.WaitUntil) error {
 	if err := arguments(args, "SESSION"); err != nil {
 		return err
 	}
@@ -198,7 +203,7 @@ func sessionEvents(ctx context.Context, c *call, args []string) error {
 	}
 	c.jsonl = c.json // a line each
 	state := api.SessionState("")
-	for s, err := range n.Events(ctx, args[0]) {
+	for s, err := range n.EventsUntil(ctx, args[0], until) {
 		if err != nil {
 			return err
 		}
@@ -207,7 +212,7 @@ func sessionEvents(ctx context.Context, c *call, args []string) error {
 			return fmt.Sprintf("%-10s  %s of evidence%s\n", s.State, plural(len(s.Evidence), "piece"), because(s))
 		})
 	}
-	if !decided(state) {
+	if !decided(state) || until == api.WaitUntilFinal && state == api.SessionStateReview {
 		fmt.Fprintln(c.err, "gatehouse: the stream ended before the session was decided; run the command again to continue")
 	}
 	return nil

@@ -1,0 +1,64 @@
+package main_test
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// Version 1 gives the exit codes and fields of release 0.2.0; the default does not.
+func TestAPIVersion1(t *testing.T) {
+	s := serve(t)
+	s.as(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")).code0(t)
+	s.as(t, "tests", "client", "create", "--name", "app", "--role", "operator", "--out", s.profile("app")).code0(t)
+	succeed(t, "specimen", "test", "--out", s.dir, "approved", "rejected", "selfie.no_face", "picture_cut_off")
+	specimen := func(name string) string { return filepath.Join(s.dir, name+".jpg") }
+	for _, c := range []struct {
+		selfie, variable, flag string
+		code                   int
+		want                   string
+	}{
+		{"selfie.no_face", "", "", 3, `"retakes"`},
+		{"selfie.no_face", "", "1", 0, `"state": "review"`},
+		{"selfie.no_face", "1", "", 0, `"decision"`},
+		{"selfie.no_face", "1", "2", 3, `"retakes"`},
+		{"picture_cut_off", "1", "", 0, `"failure": "picture_cut_off:selfie"`},
+		{"rejected", "", "", 0, `"withheld"`},
+		{"rejected", "1", "", 0, `"face.match"`},
+		{"approved", "3", "", 2, "GATEHOUSE_API_VERSION must be 1 or 2"},
+		{"approved", "", "v1", 2, "--api-version must be 1 or 2"},
+	} {
+		t.Setenv("GATEHOUSE_API_VERSION", c.variable)
+		o := s.as(t, "app", slices.Concat([]string{"session", "verify", "--document", specimen("approved"), "--selfie", specimen(c.selfie),
+			"--wait", "30s", "--json", "--api-version=" + c.flag}, consent)...)
+		if o.code != c.code || !strings.Contains(o.stdout+o.stderr, c.want) {
+			t.Errorf("%+v: %+v", c, o)
+		}
+	}
+	t.Setenv("GATEHOUSE_API_VERSION", "1")
+	id := does[shownSession](t, s, "app", append([]string{"session", "create"}, consent...)...).ID
+	s.as(t, "app", "session", "put", id, "selfie", specimen("selfie.no_face")).code0(t)
+	s.as(t, "admin", "status", "--json").code0(t)
+	s.stop(t)
+}
+
+func TestUntilFlag(t *testing.T) {
+	session := reply{200, map[string]string{"id": "ses_1", "state": "review"}}
+	n := newStandIn(t, map[string]reply{"GET /v1/sessions/ses_1": session, "POST /v1/sessions/ses_1/submit": session,
+		"POST /v1/verifications": session, "GET /v1/sessions/ses_1/events": {200, "event: session\ndata: {\"state\":\"review\"}\n\n"}})
+	picture := samples + "obama.jpg"
+	for _, args := range [][]string{words("session get ses_1 --wait 1s"), words("session submit ses_1 --wait 1s"), words("session events ses_1"),
+		append([]string{"session", "verify", "--document", picture, "--selfie", picture}, consent...)} {
+		for until, sent := range map[string]bool{"final": true, "decided": false} {
+			if o := n.do(t, slices.Concat(args, []string{"--until", until})...); o.code != 0 || strings.Contains(n.last(t).request, "until=") != sent {
+				t.Errorf("%q until %s: %+v, sent %s", args, until, o, n.last(t).request)
+			}
+		}
+	}
+	for _, line := range []string{"session get ses_1 --until final", "session get ses_1 --wait 1s --until never"} {
+		if o := n.do(t, words(line)...); o.code != 2 {
+			t.Errorf("%s: %+v", line, o)
+		}
+	}
+}
