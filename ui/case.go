@@ -48,6 +48,10 @@ type Case struct {
 	Before                []*Decision // of the rules, by those
 	Hits                  []Hit       // of screening lists
 	MayJudge              bool        // say whom they mean
+	NotScreened           bool        // a list is active, and the case has no name
+	Entered               []Entered
+	Identity              Identity // the values of the form
+	Typing                bool     // the form was refused, and stays open
 	Others                []Other
 	Fields                []Field
 	Decision              *Decision
@@ -57,6 +61,16 @@ type Case struct {
 	Retakes               []Retake
 	Note                  string
 	Seen                  string // how the case was when it was shown
+}
+
+// Identity is a name, date of birth and document number as a reviewer types them.
+type Identity struct{ Name, Birth, Number string }
+
+// Entered is an identity that was typed into a case.
+type Entered struct {
+	Identity
+	Who string
+	At  time.Time
 }
 
 // Retake of a picture that may be asked for.

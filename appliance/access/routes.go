@@ -155,6 +155,7 @@ func Routes() []Route {
 		{"claimCase", "POST", "/v1/cases/{case}/claim", looks, audit.ReviewClaim, 0},
 		{"releaseCase", "POST", "/v1/cases/{case}/release", looks, audit.ReviewRelease, 0},
 		{"decideCase", "POST", "/v1/cases/{case}/decision", looks, audit.ReviewDecide, 0},
+		{"enterIdentity", "POST", "/v1/cases/{case}/identity", looks, audit.ReviewNote, 0},
 		{"escalateCase", "POST", "/v1/cases/{case}/escalate", looks, audit.ReviewEscalate, 0},
 		{"reopenCase", "POST", "/v1/cases/{case}/reopen", looks, audit.ReviewOpen, 0},
 		{"retakeCase", "POST", "/v1/cases/{case}/retake", looks, audit.SessionReturn, 0},

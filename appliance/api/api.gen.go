@@ -1204,6 +1204,9 @@ type Case struct {
 	EarlierPictures *[]Evidence `json:"earlier_pictures,omitempty"`
 	Id              string      `json:"id"`
 
+	// Identities Identities that reviewers have typed, oldest first. Only from `GET /v1/cases/{case}`
+	Identities *[]EnteredIdentity `json:"identities,omitempty"`
+
 	// OpenedAt When it entered the queue
 	OpenedAt time.Time `json:"opened_at"`
 
@@ -1216,7 +1219,7 @@ type Case struct {
 	// Priority 1 (to be decided in 5 minutes), 2 (30 minutes), 3 (4 hours) or 4 (24 hours)
 	Priority int `json:"priority"`
 
-	// Reasons Codes of the rules' reasons for the review
+	// Reasons Codes of the rules' reasons for the review; also `screening.not_screened` while a list is active and the case has no name
 	Reasons []string `json:"reasons"`
 
 	// Review What people decided. Absent until they have
@@ -1259,6 +1262,16 @@ type CaseDecision struct {
 
 // CaseDesk defines model for CaseDesk.
 type CaseDesk string
+
+// CaseIdentity defines model for CaseIdentity.
+type CaseIdentity struct {
+	// BirthDate `1974-08-12`; if the document has less, `1974-08` or `1974`
+	BirthDate      string `json:"birth_date"`
+	DocumentNumber string `json:"document_number"`
+
+	// Name Given names and surname, as on the document
+	Name string `json:"name"`
+}
 
 // CaseNote defines model for CaseNote.
 type CaseNote struct {
@@ -1480,6 +1493,17 @@ type Enrolled struct {
 	// Key The API key; only its hash is kept
 	Key    *string `json:"key,omitempty"`
 	Tenant string  `json:"tenant"`
+}
+
+// EnteredIdentity defines model for EnteredIdentity.
+type EnteredIdentity struct {
+	At        time.Time `json:"at"`
+	BirthDate string    `json:"birth_date"`
+
+	// By The user or client who typed it
+	By             string `json:"by"`
+	DocumentNumber string `json:"document_number"`
+	Name           string `json:"name"`
 }
 
 // Erasure defines model for Erasure.
@@ -3239,6 +3263,11 @@ type JudgeHitParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// EnterIdentityParams defines parameters for EnterIdentity.
+type EnterIdentityParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // ReleaseCaseParams defines parameters for ReleaseCase.
 type ReleaseCaseParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -3581,6 +3610,9 @@ type EscalateCaseJSONRequestBody = CaseNote
 
 // JudgeHitJSONRequestBody defines body for JudgeHit for application/json ContentType.
 type JudgeHitJSONRequestBody = HitJudgement
+
+// EnterIdentityJSONRequestBody defines body for EnterIdentity for application/json ContentType.
+type EnterIdentityJSONRequestBody = CaseIdentity
 
 // ReopenCaseJSONRequestBody defines body for ReopenCase for application/json ContentType.
 type ReopenCaseJSONRequestBody = CaseNote

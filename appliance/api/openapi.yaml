@@ -1385,6 +1385,7 @@ paths:
             image/jp2: {schema: {type: string, format: binary}}
             image/j2c: {schema: {type: string, format: binary}}
             application/pdf: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1428,7 +1429,7 @@ paths:
         open while the session is in review.
       parameters: [{$ref: "#/components/parameters/SessionID"}, {$ref: "#/components/parameters/Until"}]
       responses:
-        "200": {description: "A stream of events (WHATWG HTML, 9.2); the data of each is a `Session` as JSON", content: {text/event-stream: {schema: {$ref: "#/components/schemas/SessionEvent"}, example: {id: 'W/"1f"', event: session, data: '{"id":"ses_…","state":"collecting"}'}}}}
+        "200": {description: "A stream of events (WHATWG HTML, 9.2); the data of each is a `Session` as JSON. A client that does not parse events gets the whole stream as text", content: {text/event-stream: {schema: {anyOf: [{$ref: "#/components/schemas/SessionEvent"}, {type: string}]}, example: {id: 'W/"1f"', event: session, data: '{"id":"ses_…","state":"collecting"}'}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1673,7 +1674,7 @@ paths:
         left out.
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
       responses:
-        "200": {description: The archive, content: {application/zip: {schema: {type: string, format: binary}}}}
+        "200": {description: The archive, content: {application/zip: {schema: {type: string, format: binary}}, application/octet-stream: {schema: {type: string, format: binary}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2171,6 +2172,41 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/cases/{case}/identity:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/CaseID"}]
+    post:
+      operationId: enterIdentity
+      tags: [cases]
+      summary: Enter and screen the identity in a case that you have claimed
+      description: |
+        While a screening list is active, a case without a name has the reason
+        `screening.not_screened`, and approving it fails with `not-screened`. Type the identity
+        from the document; you can also complete or correct one that was misread. It is recorded
+        as typed by you, screened now, and rescreened whenever a list changes.
+
+        A hit adds the reason `screening.hit` and moves the case to compliance, which ends your
+        claim. An identity replaces nothing: names that were read or typed before are still
+        screened, and their hits stay. A case takes at most 10 identities.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CaseIdentity"}
+            example: {name: Anna Maria Eriksson, birth_date: "1974-08-12", document_number: L898902C3}
+      responses:
+        "200": {description: Recorded and screened, content: {application/json: {schema: {$ref: "#/components/schemas/Case"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/cases/{case}/hits:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/CaseID"}]
     post:
@@ -2568,7 +2604,7 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/AuditRange"}, example: {from: 1}}}
       responses:
-        "200": {description: "A bundle (docs/formats.md)", content: {application/x-tar: {schema: {type: string, format: binary}}}}
+        "200": {description: "A bundle (docs/formats.md)", content: {application/x-tar: {schema: {type: string, format: binary}}, application/octet-stream: {schema: {type: string, format: binary}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -3988,7 +4024,7 @@ components:
         priority: {type: integer, description: "1 (to be decided in 5 minutes), 2 (30 minutes), 3 (4 hours) or 4 (24 hours)"}
         people: {type: integer, description: "How many people must agree: 1 or 2"}
         voted: {type: boolean, description: One of two people has voted. The vote is shown when the other has voted too}
-        reasons: {type: array, items: {type: string}, description: Codes of the rules' reasons for the review}
+        reasons: {type: array, items: {type: string}, description: "Codes of the rules' reasons for the review; also `screening.not_screened` while a list is active and the case has no name"}
         opened_at: {type: string, format: date-time, description: When it entered the queue}
         due_at: {type: string, format: date-time}
         overdue: {type: boolean, description: It was not decided in time}
@@ -3996,9 +4032,27 @@ components:
         claimed_until: {type: string, format: date-time}
         steps: {type: array, items: {$ref: "#/components/schemas/CaseStep"}, description: "What people have done, oldest first"}
         review: {$ref: "#/components/schemas/Review"}
+        identities: {type: array, items: {$ref: "#/components/schemas/EnteredIdentity"}, description: "Identities that reviewers have typed, oldest first. Only from `GET /v1/cases/{case}`"}
         earlier_pictures: {type: array, items: {$ref: "#/components/schemas/Evidence"}, description: "Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id"}
         earlier_decisions: {type: array, items: {$ref: "#/components/schemas/Decision"}, description: "Decisions of the rules on earlier pictures, oldest first. Only from `GET /v1/cases/{case}`"}
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+    CaseIdentity:
+      type: object
+      additionalProperties: false
+      required: [name, birth_date, document_number]
+      properties:
+        name: {type: string, minLength: 2, maxLength: 200, description: "Given names and surname, as on the document"}
+        birth_date: {type: string, maxLength: 10, pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?)?$", description: "`1974-08-12`; if the document has less, `1974-08` or `1974`"}
+        document_number: {type: string, minLength: 1, maxLength: 40}
+    EnteredIdentity:
+      type: object
+      required: [name, birth_date, document_number, by, at]
+      properties:
+        name: {type: string}
+        birth_date: {type: string}
+        document_number: {type: string}
+        by: {type: string, description: The user or client who typed it}
+        at: {type: string, format: date-time}
     CaseStep:
       type: object
       required: [action, by, at]

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/backup"
 	"gatehouse/store/id"
+	"gatehouse/store/state"
 )
 
 // Example is a request that its route takes; ids come from have.
@@ -77,6 +78,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		path += "?wait=30s"
 	case "decideCase":
 		body = JSON(`{"outcome":"approved","reason":"same_person"}`)
+	case "enterIdentity":
+		body = JSON(`{"name":"Anna Eriksson","birth_date":"1974-08-12","document_number":"L898902C3"}`)
 	case "escalateCase", "reopenCase":
 		body = JSON(`{}`)
 	case "retakeCase":
@@ -113,10 +116,27 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 func (c *Client) Prepare(t testing.TB, r access.Route, of string) {
 	t.Helper()
 	decision := map[string]string{"outcome": "approved", "reason": "same_person"}
-	for _, step := range map[string][]string{"decideCase": {"claim"}, "escalateCase": {"reopen", "claim"}, "reopenCase": {"claim", "decision"}, "retakeCase": {"claim"}}[r.Operation] {
+	for _, step := range map[string][]string{"decideCase": {"claim"}, "enterIdentity": {"reopen", "claim"}, "escalateCase": {"claim"}, "reopenCase": {"claim", "decision"}, "retakeCase": {"claim"}}[r.Operation] {
 		body := map[string]*Body{"decision": JSON(decision), "reopen": JSON(`{}`)}[step]
 		c.Do(t, "POST", "/v1/cases/"+of+"/"+step, body).Want(t, 200)
 	}
+}
+
+// UnreadCase verifies a test tenant's specimen without an MRZ until its tries are used up, and
+// returns the id of the case, which has no name.
+func (c *Client) UnreadCase(t testing.TB) string {
+	t.Helper()
+	unread := Outcome(t, "document.unread")
+	a := c.Do(t, "POST", "/v1/verifications?wait=30s", VerificationFormOf(t, rand.Text(), unread, Outcome(t, "approved")))
+	session := a.Text(t, "id")
+	for range state.Tries("document_front") - 1 {
+		c.Put(t, session, "document_front", unread).Want(t, 200)
+		a = c.Do(t, "POST", "/v1/sessions/"+session+"/submit?wait=30s", nil)
+	}
+	if a.Text(t, "state") != state.InReview {
+		t.Fatalf("the session is not in review: %s", a.Body)
+	}
+	return state.CaseID(session)
 }
 
 // ListForm is a bank's own screening list of these rows.

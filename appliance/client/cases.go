@@ -41,6 +41,12 @@ func (c *Client) DecideCase(ctx context.Context, key, of string, d api.CaseDecis
 	return c.stepInCase(ctx, key, of, "decision", d)
 }
 
+// EnterIdentity records and screens the name, date of birth and document number in a claimed
+// case. A hit moves the case to compliance.
+func (c *Client) EnterIdentity(ctx context.Context, key, of string, i api.CaseIdentity) (*api.Case, error) {
+	return c.stepInCase(ctx, key, of, "identity", i)
+}
+
 // EscalateCase passes a case to compliance.
 func (c *Client) EscalateCase(ctx context.Context, key, of string, n api.CaseNote) (*api.Case, error) {
 	return c.stepInCase(ctx, key, of, "escalate", n)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,12 +46,15 @@ func (v *visit) about(c *review.Case) (*ui.Case, error) {
 		return nil, err
 	}
 	p := &ui.Case{Form: form(), ID: c.ID, Session: c.Session, Customer: c.Subject, State: stateText(s.State), Priority: int(c.Triage.GetPriority()),
-		Desk: deskName(c.Desk), Late: c.Late, Decision: decision(s.Decision), Seen: mark(c)}
+		Desk: deskName(c.Desk), Late: c.Late, Decision: decision(s.Decision), Seen: mark(c), NotScreened: slices.Contains(c.Reasons, review.NotScreened)}
 	if c.State == state.CaseOpen {
 		p.Due = time.Unix(0, c.DueNs).Sub(v.Now())
 	}
 	for i, one := range c.Steps {
 		p.Steps = append(p.Steps, ui.Step{At: at(one.AtNs), Who: v.Staff.Name(v.who.Tenant, one.By.GetId()), Text: v.step(one.Action, one.Outcome, one.Reason), Note: c.Notes[i]})
+	}
+	for _, e := range c.Entered {
+		p.Entered = append(p.Entered, ui.Entered{Identity: ui.Identity(e.Identity), Who: v.Staff.Name(v.who.Tenant, e.By), At: e.At})
 	}
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
@@ -104,7 +108,7 @@ func (v *visit) given(outcome, slot string) []ui.Option {
 }
 
 func (v *visit) step(action, outcome, reason string) string {
-	text := map[string]string{"decide": "voted", "escalate": "escalated to compliance", "reopen": "reopened the case", "retake": "asked for other pictures"}[action]
+	text := map[string]string{"decide": "voted", "escalate": "escalated to compliance", "reopen": "reopened the case", "retake": "asked for other pictures", "identify": "entered an identity"}[action]
 	if action == "decide" {
 		text = stateText(outcome)
 	}
@@ -139,7 +143,13 @@ func (v *visit) shownWith(p *ui.Case, s *session.Session, c *review.Case) error 
 	if err != nil {
 		return err
 	}
-	p.Hits, p.MayJudge = hits(screened, this(seen)), v.who.May(v.pages["judgeHit"].Route)
+	read := this(seen)
+	p.Identity = ui.Identity{Name: read.name, Birth: read.born, Number: read.document}
+	for _, e := range c.Entered {
+		p.Identity = ui.Identity(e.Identity)
+		read.name, read.born, read.document = also(read.name, e.Name), also(read.born, e.Birth), also(read.document, e.Number)
+	}
+	p.Hits, p.MayJudge = hits(screened, read), v.who.May(v.pages["judgeHit"].Route)
 	if seen.Likeness == nil {
 		return nil
 	}
@@ -176,6 +186,14 @@ func this(d *detail) *asked {
 	all := d.Document.Fields
 	name := func(of string) string { return cmp.Or(all[of].Visual, all[of].Value) }
 	return &asked{strings.TrimSpace(name("given_names") + " " + name("surname")), all["birth"].Value, all["nationality"].Value, all["number"].Value}
+}
+
+// also appends a typed value to those that are shown beside a hit, unless it is among them.
+func also(shown, typed string) string {
+	if shown == "" || slices.Contains(strings.Split(shown, "; "), typed) {
+		return cmp.Or(shown, typed)
+	}
+	return shown + "; " + typed
 }
 
 // othersShown of a list, whom the face is like: the most similar first.
@@ -301,6 +319,37 @@ func (v *visit) decide() error {
 	return v.to("/console/cases/"+next.ID, "done", done)
 }
 
+// enterIdentity records and screens the identity that the visitor has typed.
+func (v *visit) enterIdentity() error {
+	of := v.r.PathValue("case")
+	if err := v.read(); err != nil {
+		return err
+	}
+	idem, err := v.idempotent()
+	if err != nil {
+		return err
+	}
+	typed := session.Identity(v.typedIdentity())
+	c, err := v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, idem)
+	if errors.Is(err, problem.New(problem.NotClaimed, "")) { // the claim ran out, as in decide
+		if err = v.stillOpen(of); err == nil {
+			c, err = v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, idem)
+		}
+	}
+	switch {
+	case err != nil:
+		return v.retype(of, err)
+	case c.Desk == state.DeskCompliance && !v.who.Has(access.Compliance):
+		return v.to("/console/queue", "done", escalate)
+	}
+	return v.to("/console/cases/" + of)
+}
+
+func (v *visit) typedIdentity() ui.Identity {
+	in := v.r.PostForm
+	return ui.Identity{Name: in.Get("name"), Birth: in.Get("birth_date"), Number: in.Get("document_number")}
+}
+
 // decided by what the form says.
 func (v *visit) decided(of string, idem *act.Idempotency) (*review.Case, error) {
 	in := v.r.PostForm
@@ -356,6 +405,9 @@ func (v *visit) retype(of string, cause error) error {
 	}
 	in := v.r.PostForm
 	p.Note = in.Get("note")
+	if in.Has("name") {
+		p.Identity, p.Typing = v.typedIdentity(), true
+	}
 	for i := range p.Choices {
 		p.Choices[i].Chosen = p.Choices[i].Value == in.Get("decision")
 	}

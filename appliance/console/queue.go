@@ -88,6 +88,9 @@ func (v *visit) line(c *review.Case) ui.Waiting {
 
 // why a case waits, by the code of a rule's reason.
 func (v *visit) why(code string) string {
+	if code == review.NotScreened {
+		return "not screened: no name was read"
+	}
 	if v.reasons == nil {
 		v.reasons = map[string]string{}
 		if p, err := v.Sessions.Policies.Of(v.who.Tenant); err == nil { // else the codes must do

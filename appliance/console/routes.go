@@ -71,6 +71,7 @@ func pages() []page {
 		post("claimCase", "/console/cases/{case}/claim", looks, audit.ReviewClaim, 0, (*visit).claim),
 		post("releaseCase", "/console/cases/{case}/release", looks, audit.ReviewRelease, 0, (*visit).release),
 		post("decideCase", "/console/cases/{case}/decide", looks, audit.ReviewDecide, 0, (*visit).decide),
+		post("enterIdentity", "/console/cases/{case}/identity", looks, audit.ReviewNote, 0, (*visit).enterIdentity),
 		post("reopenCase", "/console/cases/{case}/reopen", looks, audit.ReviewOpen, 0, (*visit).reopen),
 		post("judgeHit", "/console/cases/{case}/hits", complies, audit.ScreeningJudge, 0, (*visit).judge),
 

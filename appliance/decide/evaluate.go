@@ -35,6 +35,10 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if held, err = r.dutiful(ctx, held, variables); err != nil {
 		return Decision{}, err
 	}
+	if len(held) == 0 && slices.ContainsFunc(signals, unscreened) {
+		e := explanation{Reason: "screening.not_searched", Text: "nobody is approved without screening while a list is active"}
+		held = append(held, r.reason(e, "duty.screened", NoHit, Review))
+	}
 	for _, level := range []Outcome{Rejected, Review} {
 		for _, reason := range held {
 			if reason.Outcome == level {
@@ -57,6 +61,12 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 		d.Triage = r.triage.of(why)
 	}
 	return d, nil
+}
+
+// unscreened reports whether s says that the name was compared with none of the active lists.
+// This is not among the duties, because rule sets may accept a list that is merely out of date.
+func unscreened(s engine.Signal) bool {
+	return s.Name == NoHit && s.Status == engine.Unavailable && (s.Note == NoName || s.Note == ListsUnloaded)
 }
 
 // held gives the reasons of the rules that hold, in the set's order.

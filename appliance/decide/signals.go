@@ -51,6 +51,13 @@ const (
 	NoHit = "screening.no_hit"
 )
 
+// Notes of an unavailable NoHit signal that mean that the customer was not screened at all. No
+// rule set can approve such a customer.
+const (
+	NoName        = "no name was read"
+	ListsUnloaded = "the lists could not be loaded"
+)
+
 // Fact is the unit of a signal that is true or not, without a scale.
 const Fact = "boolean"
 

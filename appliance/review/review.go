@@ -10,6 +10,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"slices"
+	"sync"
 
 	"gatehouse/appliance/access"
 	"gatehouse/appliance/act"
@@ -23,10 +24,14 @@ import (
 )
 
 // Service is safe for concurrent use.
-type Service struct{ sessions *session.Service }
+type Service struct {
+	sessions *session.Service
+	// entering serialises EnterIdentity, which reads a case's identities and writes them back.
+	entering sync.Mutex
+}
 
 // New makes the service, beside that of the sessions.
-func New(s *session.Service) *Service { return &Service{s} }
+func New(s *session.Service) *Service { return &Service{sessions: s} }
 
 // Case as its reader may see it.
 type Case struct {
@@ -34,10 +39,11 @@ type Case struct {
 	ID            string
 	Voted         bool   // one of two people has voted: the other must not be told how
 	Voter         string // who that was; the visitor alone may be told, of their own vote
-	// By Get alone: the notes of its steps, and what the rules decided before other
-	// pictures were asked for.
-	Notes  []string
-	Before []*session.Decision
+	// By Get alone: the notes of its steps, the identities that were typed, and what the
+	// rules decided before other pictures were asked for.
+	Notes   []string
+	Entered []session.Entered
+	Before  []*session.Decision
 }
 
 // Claimed says whether somebody is working on it.
@@ -136,7 +142,10 @@ func (s *Service) Queue(ctx context.Context, c access.Caller, q Query) (*Page, e
 		}
 		return nil
 	})
-	return p, err
+	if err != nil {
+		return nil, err
+	}
+	return p, s.markUnscreened(p.Cases...)
 }
 
 // row of a case, by its id.
@@ -174,7 +183,7 @@ func (s *Service) Get(ctx context.Context, c access.Caller, of string) (*Case, e
 	}
 	out.Notes = make([]string, len(out.Steps))
 	for i, one := range out.Steps {
-		if len(one.Note) == 0 {
+		if len(one.Note) == 0 || one.Action == state.StepIdentify {
 			continue
 		}
 		b, err := u.Open(notePlace(row), one.Note)
@@ -182,6 +191,12 @@ func (s *Service) Get(ctx context.Context, c access.Caller, of string) (*Case, e
 			return nil, err
 		}
 		out.Notes[i] = string(b)
+	}
+	if out.Entered, err = session.Identities(u, row); err != nil {
+		return nil, err
+	}
+	if err := s.markUnscreened(out); err != nil {
+		return nil, err
 	}
 	if out.Before, err = s.sessions.Earlier(&command.Session{Id: row.Session, Tenant: row.Tenant, Subject: row.Subject}); err != nil {
 		return nil, err

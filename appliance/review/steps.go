@@ -205,7 +205,8 @@ func (s *Service) do(ctx context.Context, c access.Caller, of string, t command.
 	if err != nil {
 		return nil, err
 	}
-	return shown(row, now), nil
+	out := shown(row, now)
+	return out, s.markUnscreened(out)
 }
 
 // closed says why a case does not accept a step, where its state tells.

@@ -1,9 +1,14 @@
 package screen
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"maps"
 	"runtime"
 	"slices"
 	"strconv"
@@ -12,6 +17,7 @@ import (
 
 	"gatehouse/appliance/access"
 	"gatehouse/appliance/act"
+	"gatehouse/appliance/problem"
 	"gatehouse/appliance/screen/list"
 	"gatehouse/appliance/screen/match"
 	"gatehouse/store/audit"
@@ -23,8 +29,13 @@ import (
 const (
 	// onePage of sessions is read in one view, which holds up whoever changes the state.
 	onePage = 512
-	// oneEntry of the log has so many hits at most: each is a few kilobytes.
-	oneEntry = 16
+	// maxBatch bounds the hits of one log entry: each is a few kilobytes.
+	maxBatch = 16
+	// sinceBatches is the command version from which one log entry can safely turn several
+	// customers into applicants. Before it, their faces would get the same number.
+	sinceBatches = 5
+	// maxField is the most bytes that a keys.Place accepts as its field.
+	maxField = 128
 	// noteEvery so often the state learns how far it is: who goes on after a failure does
 	// no more than this again.
 	noteEvery = 10 * time.Second
@@ -39,10 +50,10 @@ func (s *Service) repeat(ctx context.Context) {
 	tick := time.NewTicker(noteEvery)
 	defer tick.Stop()
 	for {
-		if s.Leading() && !s.Keys.Sealed() {
-			if err := s.Again(ctx); err != nil && ctx.Err() == nil {
-				s.Log.Warn("the customers could not all be compared with the screening lists yet", "error", err)
-			}
+		if !s.Leading() || s.Keys.Sealed() {
+			s.stalls.store(nil)
+		} else if err := s.Again(ctx); err != nil && ctx.Err() == nil {
+			s.Log.Warn("the customers could not all be compared with the screening lists yet", "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -59,6 +70,7 @@ func (s *Service) Again(ctx context.Context) error {
 		return err
 	}
 	var errs []error
+	before, failing := s.stalls.load(), map[string]stall{}
 	for _, t := range all {
 		lists, err := s.lists(t.Id)
 		errs = append(errs, err)
@@ -66,51 +78,65 @@ func (s *Service) Again(ctx context.Context) error {
 			if l.Repeat == nil || l.Repeat.FinishedNs != 0 {
 				continue
 			}
-			if err := s.again(ctx, t.Id, l); !errors.Is(err, act.Refusal(state.ListChanged)) { // then it begins again
-				errs = append(errs, err)
+			name := l.Name + " of " + t.Id
+			st, known := before[name]
+			if !known || st.version != l.Repeat.Version {
+				st = stall{version: l.Repeat.Version}
 			}
+			if !st.paused(s.Now()) {
+				st.err = s.again(ctx, t.Id, l)
+				if st.err == nil || listChanged(st.err) { // then it begins again
+					continue
+				}
+				st.last, st.skipped = s.Now(), errors.As(st.err, new(*skippedError))
+				st.since = cmp.Or(st.since, st.last)
+				errs = append(errs, fmt.Errorf("the list %s: %w", name, st.err))
+			}
+			failing[name] = st
 		}
 	}
+	s.stalls.store(failing)
 	return errors.Join(errs...)
 }
 
+func listChanged(err error) bool { return errors.Is(err, act.Refusal(state.ListChanged)) }
+
+// again runs the rescreening for one list. A customer who cannot be read, or whose hit cannot be
+// recorded, does not hold up the others: the run goes on, and ends with a *skippedError. The
+// stored cursor stays before that customer, so that the next run tries again.
 func (s *Service) again(ctx context.Context, tenant string, l *command.List) error {
 	w, entries, err := s.watch(ctx, tenant, l)
 	if err != nil {
 		return err
 	}
-	r := &repetition{s: s, caller: access.Caller{Tenant: tenant}, list: l, note: &command.RepeatScreening{After: l.Repeat.After}, noted: s.Now(), compared: l.Repeat.Compared}
-	for w != nil {
-		page, err := s.onFile(tenant, r.note.After)
+	r := &repetition{s: s, caller: access.Caller{Tenant: tenant}, list: l, batch: 1, after: l.Repeat.After, noted: s.Now(), skipped: map[string]error{}}
+	if err := s.State.View(func(v *state.View) error {
+		if v.Version() >= sinceBatches {
+			r.batch = maxBatch
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	for after := r.after; w != nil; {
+		page, err := s.onFile(tenant, after)
 		if err != nil {
 			return err
 		}
 		if len(page) == 0 {
 			break
 		}
-		hits, err := s.compare(ctx, tenant, w, page)
-		if err != nil {
+		if err := r.page(ctx, w, page); err != nil {
 			return err
 		}
-		for _, h := range hits {
-			if err := r.raise(ctx, h); err != nil {
-				return err
-			}
-		}
-		r.note.After = page[len(page)-1].session
-		for _, f := range page {
-			if f.subject != nil {
-				r.note.Compared++
-			}
-		}
-		if s.Now().Sub(r.noted) > noteEvery {
-			if err := r.tell(ctx); err != nil {
-				return err
-			}
-		}
+		after = page[len(page)-1].session
 	}
 	if err := r.withdraw(ctx, entries); err != nil {
 		return err
+	}
+	if len(r.skipped) > 0 {
+		first := slices.Min(slices.Collect(maps.Keys(r.skipped)))
+		return &skippedError{len(r.skipped), first, r.skipped[first]}
 	}
 	return r.finish(ctx)
 }
@@ -165,6 +191,10 @@ type filed struct {
 	session string
 	subject *command.Subject
 	sealed  []byte // the identity; empty: an earlier release has kept none
+
+	// Set by recall.
+	unreadable error
+	unnamed    bool
 }
 
 // onFile gives the next sessions behind one; those of nobody who is a customer, or may yet
@@ -236,14 +266,21 @@ func (s *Service) compareOne(ctx context.Context, t *keys.Tenant, tenant string,
 	if f.subject == nil {
 		return nil, ctx.Err()
 	}
-	q, err := s.recall(t, tenant, f)
+	identities, err := s.recall(t, tenant, f)
 	if err != nil {
 		return nil, err
 	}
-	q.Least = bar.least()
-	hits, err := w.Search(ctx, q)
-	if err != nil || len(hits) == 0 {
-		return nil, err
+	var hits []match.Hit
+	for _, q := range identities {
+		q.Least = bar.least()
+		some, err := w.Search(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		hits = append(hits, some...)
+	}
+	if len(hits) == 0 {
+		return nil, nil
 	}
 	u, err := t.Subject(f.subject.Id, f.subject.Key)
 	if err != nil {
@@ -252,23 +289,26 @@ func (s *Service) compareOne(ctx context.Context, t *keys.Tenant, tenant string,
 	return s.sift(ctx, tenant, u, bar, f, hits)
 }
 
-// recall by what somebody on file is found. What cannot be read of one is logged, and all others
-// are still compared.
-func (s *Service) recall(t *keys.Tenant, tenant string, f *filed) (q match.Query, err error) {
+// recall returns the identities of somebody on file. If they cannot be read, it notes that in f
+// and returns none, so that all other customers are still compared.
+func (s *Service) recall(t *keys.Tenant, tenant string, f *filed) (all []match.Query, err error) {
 	u, err := t.Subject(f.subject.Id, f.subject.Key)
 	switch {
 	case errors.Is(err, keys.ErrErased):
-		return q, nil
+		return nil, nil
 	case err == nil && len(f.sealed) > 0:
-		q, err = Recall(u, f.session, f.sealed)
+		all, err = Recall(u, f.session, f.sealed)
 	case err == nil:
+		var q match.Query
 		q, err = s.Earlier(tenant, f.session)
+		all = AddQuery(nil, q)
 	}
 	if err != nil && !errors.Is(err, keys.ErrSealed) && !errors.Is(err, keys.ErrUnknownKey) {
-		s.Log.Error("a customer's name cannot be read, and is not compared with a new screening list", "session", f.session, "error", err)
-		return match.Query{}, nil
+		f.unreadable = fmt.Errorf("the name cannot be read: %w", err)
+		return nil, nil
 	}
-	return q, err
+	f.unnamed = len(all) == 0
+	return all, err
 }
 
 // sift out the hits that people must look at.
@@ -280,14 +320,21 @@ func (s *Service) sift(ctx context.Context, tenant string, u *keys.Subject, bar 
 	var shown []Hit
 	for _, h := range hits {
 		if e := shelf.entry(h.List, h.Entry); e != nil && bar.alerts(h, e) && (e.Until == "" || e.Until >= s.Now().UTC().Format(time.DateOnly)) {
-			shown = append(shown, hitOf(h, e, true))
+			shown = addHit(shown, hitOf(h, e, true))
 		}
 	}
 	if err := s.judged(tenant, f.subject.Id, shown); err != nil {
 		return nil, err
 	}
+	var known []*command.Raised
+	if err := s.State.View(func(v *state.View) (err error) { known, err = v.Raised(tenant, f.session); return err }); err != nil {
+		return nil, err
+	}
 	for _, h := range shown {
-		if h.Judged != Other {
+		raised := slices.ContainsFunc(known, func(k *command.Raised) bool {
+			return k.List == h.List && k.Entry == h.Entry && hex.EncodeToString(k.Sum) == h.Sum
+		})
+		if h.Judged != Other && !raised {
 			all = append(all, found{u, f.session, f.subject.Id, h})
 		}
 	}
@@ -299,59 +346,117 @@ type repetition struct {
 	s      *Service
 	caller access.Caller
 	list   *command.List
-	note   *command.RepeatScreening // since the last one
-	events []*command.Event
-	noted  time.Time
+	batch  int // hits in one log entry
 
-	compared          uint64 // by this node and those before it
-	raised, withdrawn int
+	after   string           // every session up to this one is done
+	pending uint64           // customers up to after that the state has not counted yet
+	noted   time.Time        // when the state was last told
+	skipped map[string]error // by session
+
+	compared                   uint64 // counted by the state during this run
+	raised, withdrawn, unnamed int
 }
 
-// tell the state how far it is, and what was found.
-func (r *repetition) tell(ctx context.Context) error {
-	triage, err := r.s.Triage(r.caller.Tenant)
+// page compares one page of customers and records their hits.
+func (r *repetition) page(ctx context.Context, w *match.Watch, page []filed) error {
+	hits, err := r.s.compare(ctx, r.caller.Tenant, w, page)
 	if err != nil {
 		return err
 	}
-	n := r.note
-	n.List, n.Version, n.Reason, n.Triage = r.list.Name, r.list.Repeat.Version, HitReason, triage
-	if _, err := r.s.Propose(ctx, r.caller, command.Type_REPEAT_SCREENING, n, nil, r.events...); err != nil {
-		return err
+	for batch := range slices.Chunk(hits, r.batch) {
+		if err := r.raise(ctx, batch); err != nil {
+			return err
+		}
 	}
-	r.compared += n.Compared
-	r.note, r.events, r.noted = &command.RepeatScreening{After: n.After}, nil, r.s.Now()
+	for _, f := range page {
+		if f.unreadable != nil {
+			r.skip(f.session, f.unreadable)
+		}
+		if f.unnamed {
+			r.unnamed++
+			r.s.Log.Warn("a customer has no name on file, and cannot be rescreened", "session", f.session, "list", r.list.Name)
+		}
+	}
+	if len(r.skipped) > 0 {
+		return nil
+	}
+	r.after = page[len(page)-1].session
+	for _, f := range page {
+		if f.subject != nil {
+			r.pending++
+		}
+	}
+	if r.s.Now().Sub(r.noted) > noteEvery {
+		return r.tell(ctx, &command.RepeatScreening{})
+	}
 	return nil
 }
 
-func (r *repetition) raise(ctx context.Context, f found) error {
-	b, err := json.Marshal(f.hit)
-	if err != nil {
+// tell proposes p with the progress of the run.
+func (r *repetition) tell(ctx context.Context, p *command.RepeatScreening, events ...*command.Event) (err error) {
+	if p.Triage, err = r.s.Triage(r.caller.Tenant); err != nil {
 		return err
 	}
-	one, err := raisedOf(&f.hit)
-	if err != nil {
+	p.List, p.Version, p.Reason, p.After, p.Compared = r.list.Name, r.list.Repeat.Version, HitReason, r.after, r.pending
+	if _, err := r.s.Propose(ctx, r.caller, command.Type_REPEAT_SCREENING, p, nil, events...); err != nil {
 		return err
 	}
-	one.Session = f.session
-	if one.Sealed, err = f.key.Seal(raisedPlace(one), b); err != nil {
+	r.compared, r.pending, r.noted = r.compared+r.pending, 0, r.s.Now()
+	return nil
+}
+
+// rejected reports whether a command failed because of its content, and not because the list
+// has changed or the cluster is unavailable.
+func rejected(err error) bool {
+	refused := errors.As(err, new(*problem.Problem)) && !listChanged(err) && !errors.Is(err, act.Refusal(state.NoList))
+	return refused || errors.Is(err, command.ErrTooLarge)
+}
+
+func (r *repetition) skip(session string, cause error) {
+	r.s.Log.Error("rescreening skips a customer, and will try again", "session", session, "list", r.list.Name, "error", cause)
+	r.skipped[session] = cause
+}
+
+// raise records hits in one log entry. If that is rejected, it records them one by one, and
+// skips the customers whose hits are rejected again.
+func (r *repetition) raise(ctx context.Context, hits []found) error {
+	p, events := &command.RepeatScreening{}, []*command.Event{}
+	for _, f := range hits {
+		one, err := f.seal()
+		if err != nil {
+			r.skip(f.session, err)
+			continue
+		}
+		e := act.Event(r.caller, audit.ScreeningPerform, "session", f.session)
+		e.Subject, e.Facts = f.subject, map[string]string{}
+		(&Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}}).Describe(e)
+		p.Raised, events = append(p.Raised, one), append(events, e)
+	}
+	switch err := r.tell(ctx, p, events...); {
+	case err == nil:
+		r.raised += len(p.Raised)
+	case !rejected(err):
 		return err
+	case len(hits) == 1:
+		r.skip(hits[0].session, err)
+	default:
+		for one := range slices.Chunk(hits, 1) {
+			if err := r.raise(ctx, one); err != nil {
+				return err
+			}
+		}
 	}
-	e := act.Event(r.caller, audit.ScreeningPerform, "session", f.session)
-	e.Subject, e.Facts = f.subject, map[string]string{}
-	(&Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}}).Describe(e)
-	r.note.Raised, r.events = append(r.note.Raised, one), append(r.events, e)
-	r.raised++
-	if len(r.note.Raised) < oneEntry {
-		return nil
-	}
-	return r.tell(ctx)
+	return nil
 }
 
 // withdraw the hits whose entries are gone, or say something else now: whoever is like
-// those was found again.
+// those was found again. Each withdrawal has its own log entry, because it may enrol a
+// customer, and an entry enrols at most one.
 func (r *repetition) withdraw(ctx context.Context, entries []list.Entry) error {
-	if err := r.tell(ctx); err != nil { // the state must have those that were found again
-		return err
+	if r.pending > 0 {
+		if err := r.tell(ctx, &command.RepeatScreening{}); err != nil {
+			return err
+		}
 	}
 	for after := (*command.Raised)(nil); ; {
 		var page []*command.Raised
@@ -364,7 +469,8 @@ func (r *repetition) withdraw(ctx context.Context, entries []list.Entry) error {
 		}
 		after = page[len(page)-1]
 		for _, h := range page {
-			if h.List != r.list.Name {
+			// A skipped customer may match the changed entry, and must not be approved again.
+			if h.List != r.list.Name || r.skipped[h.Session] != nil {
 				continue
 			}
 			if e := find(entries, h.Entry); e != nil && string(e.Sum[:]) == string(h.Sum) {
@@ -372,11 +478,13 @@ func (r *repetition) withdraw(ctx context.Context, entries []list.Entry) error {
 			}
 			e := act.Event(r.caller, audit.ScreeningRepeat, "session", h.Session)
 			e.Reason, e.Facts = "withdrawn", map[string]string{"list": h.List, "entry": h.Entry}
-			r.note.Withdrawn, r.events = append(r.note.Withdrawn, &command.Raised{Session: h.Session, Entry: h.Entry}), append(r.events, e)
-			if r.withdrawn++; len(r.note.Withdrawn) == oneEntry {
-				if err := r.tell(ctx); err != nil {
-					return err
-				}
+			switch err := r.tell(ctx, &command.RepeatScreening{Withdrawn: []*command.Raised{{Session: h.Session, Entry: h.Entry}}}, e); {
+			case err == nil:
+				r.withdrawn++
+			case rejected(err):
+				r.skip(h.Session, err)
+			default:
+				return err
 			}
 		}
 	}
@@ -384,19 +492,35 @@ func (r *repetition) withdraw(ctx context.Context, entries []list.Entry) error {
 
 func (r *repetition) finish(ctx context.Context) error {
 	e := act.Event(r.caller, audit.ScreeningRepeat, "list", r.list.Name)
-	e.Facts = map[string]string{"version": r.list.Repeat.Version, "compared": strconv.FormatUint(r.compared+r.note.Compared, 10),
+	e.Facts = map[string]string{"version": r.list.Repeat.Version, "compared": strconv.FormatUint(r.list.Repeat.Compared+r.compared+r.pending, 10),
 		"hits": strconv.Itoa(r.raised), "withdrawn": strconv.Itoa(r.withdrawn)}
-	r.note.Finished, r.events = true, append(r.events, e)
-	return r.tell(ctx)
+	if r.unnamed > 0 {
+		e.Facts["unnamed"] = strconv.Itoa(r.unnamed)
+	}
+	return r.tell(ctx, &command.RepeatScreening{Finished: true}, e)
 }
 
-func raisedOf(h *Hit) (*command.Raised, error) {
-	sum, err := h.sum()
-	return &command.Raised{List: h.List, Entry: h.Entry, Sum: sum}, err
+// seal returns the hit as the state stores it.
+func (f *found) seal() (*command.Raised, error) {
+	sum, err := f.hit.sum()
+	if err != nil {
+		return nil, err
+	}
+	b, err := json.Marshal(f.hit)
+	if err != nil {
+		return nil, err
+	}
+	one := &command.Raised{Session: f.session, List: f.hit.List, Entry: f.hit.Entry, Sum: sum}
+	one.Sealed, err = f.key.Seal(raisedPlace(one), b)
+	return one, err
 }
 
 func raisedPlace(h *command.Raised) keys.Place {
-	return keys.Place{Table: "raised", Field: h.List + " " + h.Entry, Row: h.Session, Version: 1}
+	field := h.List + " " + h.Entry
+	if len(field) > maxField {
+		field = fmt.Sprintf("%x", sha256.Sum256([]byte(field)))
+	}
+	return keys.Place{Table: "raised", Field: field, Row: h.Session, Version: 1}
 }
 
 // Since adds the hits that were found after a session was decided to those that were known

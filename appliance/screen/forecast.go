@@ -97,20 +97,26 @@ func (s *Service) Forecast(ctx context.Context, c access.Caller, name string) (*
 }
 
 // counter adds people to a forecast; nil where nothing is new in the version that waits.
-func (s *Service) counter(ctx context.Context, l *command.List, settings *Settings, f *Forecast) (func(match.Query) error, error) {
+func (s *Service) counter(ctx context.Context, l *command.List, settings *Settings, f *Forecast) (func(...match.Query) error, error) {
 	w, lists, err := s.preview(ctx, l.Tenant, l)
 	if err != nil || w == nil {
 		return nil, err
 	}
 	bar := settings.bar(crowdsOf(lists))
-	return func(q match.Query) error {
-		q.Least = bar.least()
-		hits, err := w.Search(ctx, q)
+	return func(identities ...match.Query) error {
 		f.Compared++
-		if slices.ContainsFunc(hits, func(h match.Hit) bool { return bar.alerts(h, find(lists[0].Entries, h.Entry)) }) {
-			f.Alerts++
+		for _, q := range identities {
+			q.Least = bar.least()
+			hits, err := w.Search(ctx, q)
+			if err != nil {
+				return err
+			}
+			if slices.ContainsFunc(hits, func(h match.Hit) bool { return bar.alerts(h, find(lists[0].Entries, h.Entry)) }) {
+				f.Alerts++
+				break
+			}
 		}
-		return err
+		return nil
 	}, nil
 }
 
@@ -180,7 +186,7 @@ func (s *Service) preview(ctx context.Context, tenant string, l *command.List) (
 }
 
 // sample the customers: pages of them from times that lie evenly between the first one and now.
-func (s *Service) sample(ctx context.Context, tenant string, do func(match.Query) error) error {
+func (s *Service) sample(ctx context.Context, tenant string, do func(...match.Query) error) error {
 	t, err := s.tenant(tenant)
 	if err != nil {
 		return err
@@ -210,14 +216,14 @@ func (s *Service) sample(ctx context.Context, tenant string, do func(match.Query
 }
 
 // eachName of those on a page who have one.
-func (s *Service) eachName(t *keys.Tenant, tenant string, page []filed, do func(match.Query) error) error {
+func (s *Service) eachName(t *keys.Tenant, tenant string, page []filed, do func(...match.Query) error) error {
 	for i := range page {
 		if page[i].subject == nil {
 			continue
 		}
-		q, err := s.recall(t, tenant, &page[i])
-		if err == nil && len(q.Names) > 0 {
-			err = do(q)
+		identities, err := s.recall(t, tenant, &page[i])
+		if err == nil && len(identities) > 0 {
+			err = do(identities...)
 		}
 		if err != nil {
 			return err

@@ -2,6 +2,8 @@ package screen
 
 import (
 	"encoding/json"
+	"reflect"
+	"slices"
 
 	"gatehouse/appliance/screen/list"
 	"gatehouse/appliance/screen/match"
@@ -14,22 +16,42 @@ type identity struct {
 	Births        []string `json:"births,omitempty"`
 	Nationalities []string `json:"nationalities,omitempty"`
 	Documents     []string `json:"documents,omitempty"`
+	// Others were read from earlier pictures, or typed by a reviewer. They are kept apart
+	// because one identity's date of birth must not lower the score of another's name.
+	Others []identity `json:"others,omitempty"`
 }
 
 func identityPlace(session string) keys.Place {
 	return keys.Place{Table: "identities", Field: "sealed", Row: session, Version: 1}
 }
 
-// Keep seals by what a session's person is found on lists to come; nil: there is no name.
-func Keep(u *keys.Subject, session string, q match.Query) ([]byte, error) {
-	if len(q.Names) == 0 {
+// AddQuery appends q to the identities of a person, unless it has no name or is among them.
+func AddQuery(all []match.Query, q match.Query) []match.Query {
+	if len(q.Names) == 0 || slices.ContainsFunc(all, func(o match.Query) bool { return reflect.DeepEqual(o, q) }) {
+		return all
+	}
+	return append(all, q)
+}
+
+// Keep seals the identities by which a session's person is rescreened. It returns nil if none
+// has a name.
+func Keep(u *keys.Subject, session string, queries ...match.Query) ([]byte, error) {
+	var all []identity
+	for _, q := range queries {
+		if len(q.Names) == 0 {
+			continue
+		}
+		one := identity{Names: q.Names, Nationalities: q.Nationalities, Documents: q.Documents}
+		for _, b := range q.Births {
+			one.Births = append(one.Births, b.String())
+		}
+		all = append(all, one)
+	}
+	if len(all) == 0 {
 		return nil, nil
 	}
-	kept := identity{Names: q.Names, Nationalities: q.Nationalities, Documents: q.Documents}
-	for _, b := range q.Births {
-		kept.Births = append(kept.Births, b.String())
-	}
-	b, err := json.Marshal(kept)
+	all[0].Others = all[1:]
+	b, err := json.Marshal(all[0])
 	if err != nil {
 		return nil, err
 	}
@@ -37,21 +59,25 @@ func Keep(u *keys.Subject, session string, q match.Query) ([]byte, error) {
 }
 
 // Recall opens what Keep has sealed.
-func Recall(u *keys.Subject, session string, sealed []byte) (match.Query, error) {
+func Recall(u *keys.Subject, session string, sealed []byte) ([]match.Query, error) {
 	b, err := u.Open(identityPlace(session), sealed)
 	if err != nil {
-		return match.Query{}, err
+		return nil, err
 	}
 	defer clear(b)
 	var kept identity
 	if err := json.Unmarshal(b, &kept); err != nil {
-		return match.Query{}, err
+		return nil, err
 	}
-	q := match.Query{Names: kept.Names, Kind: list.Person, Nationalities: kept.Nationalities, Documents: kept.Documents}
-	for _, b := range kept.Births {
-		if d, ok := list.ParseDate(b); ok {
-			q.Births = append(q.Births, d)
+	var all []match.Query
+	for _, one := range append([]identity{kept}, kept.Others...) {
+		q := match.Query{Names: one.Names, Kind: list.Person, Nationalities: one.Nationalities, Documents: one.Documents}
+		for _, b := range one.Births {
+			if d, ok := list.ParseDate(b); ok {
+				q.Births = append(q.Births, d)
+			}
 		}
+		all = append(all, q)
 	}
-	return q, nil
+	return all, nil
 }

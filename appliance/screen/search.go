@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/decide"
 	"gatehouse/appliance/screen/list"
 	"gatehouse/appliance/screen/match"
 	"gatehouse/store/command"
@@ -33,8 +34,8 @@ type Result struct {
 
 // Values of Result.Missing that block an approval.
 const (
-	Unloaded = "the lists could not be loaded"
-	NoName   = "no name was read"
+	Unloaded = decide.ListsUnloaded
+	NoName   = decide.NoName
 )
 
 // Source is a list that was asked.
@@ -108,11 +109,13 @@ const (
 	mostHits    = 20
 	mostShown   = 20 // names, documents and the like
 	mostRemarks = 1000
+	maxValue    = 400 // characters of a name or another value: the longest published have some 300
 )
 
 // Search the lists of a tenant; nil where none is in force or has to be. subject is whose earlier hits
-// count as judged; it may be empty.
-func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Query) (*Result, error) {
+// count as judged; it may be empty. Several queries are identities of one person: each is scored
+// on its own, and the strongest hit of an entry counts.
+func (s *Service) Search(ctx context.Context, tenant, subject string, queries ...match.Query) (*Result, error) {
 	start := s.Now()
 	lists, err := s.active(tenant)
 	if err != nil {
@@ -122,7 +125,10 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 	if err != nil || len(lists) == 0 && len(settings.Required) == 0 {
 		return nil, err
 	}
-	r := &Result{Names: q.Names, Lists: []Source{}, Hits: []Hit{}}
+	r := &Result{Lists: []Source{}, Hits: []Hit{}}
+	for _, q := range queries {
+		r.Names = append(r.Names, q.Names...)
+	}
 	for _, l := range lists {
 		one := Source{List: l.Name, Version: l.Active.Id, Entries: l.Active.Entries}
 		if l.Active.PublishedNs > 0 {
@@ -141,7 +147,7 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 	if len(lists) == 0 {
 		return r, nil
 	}
-	if len(q.Names) == 0 {
+	if len(r.Names) == 0 {
 		r.Missing = NoName
 		return r, nil
 	}
@@ -154,19 +160,24 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 		return r, nil
 	}
 	bar := settings.bar(shelf.crowds)
-	q.Least = bar.least()
-	hits, err := shelf.index.Search(ctx, q)
-	if err != nil {
-		return nil, err
+	for _, q := range queries {
+		q.Least = bar.least()
+		hits, err := shelf.index.Search(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		for _, h := range hits {
+			e := shelf.entry(h.List, h.Entry)
+			if e == nil || e.Until != "" && e.Until < start.UTC().Format(time.DateOnly) {
+				continue
+			}
+			if alert := bar.alerts(h, e); alert || h.Score >= match.Note || h.Certain {
+				r.Hits = addHit(r.Hits, hitOf(h, e, alert))
+			}
+		}
 	}
-	for _, h := range hits {
-		e := shelf.entry(h.List, h.Entry)
-		if e == nil || e.Until != "" && e.Until < start.UTC().Format(time.DateOnly) {
-			continue
-		}
-		if alert := bar.alerts(h, e); alert || h.Score >= match.Note || h.Certain {
-			r.Hits = append(r.Hits, hitOf(h, e, alert))
-		}
+	if len(queries) > 1 {
+		slices.SortStableFunc(r.Hits, byScore)
 	}
 	if err := s.judged(tenant, subject, r.Hits); err != nil {
 		return nil, err
@@ -175,6 +186,21 @@ func (s *Service) Search(ctx context.Context, tenant, subject string, q match.Qu
 	r.TookMS = float64(s.Now().Sub(start).Microseconds()/100) / 10
 	return r, nil
 }
+
+// addHit adds h to hits. Of two hits of one entry it keeps the alert, or else the higher score.
+func addHit(hits []Hit, h Hit) []Hit {
+	switch i := slices.IndexFunc(hits, h.sameEntry); {
+	case i < 0:
+		return append(hits, h)
+	case h.Alert && !hits[i].Alert, h.Alert == hits[i].Alert && h.Score > hits[i].Score:
+		hits[i] = h
+	}
+	return hits
+}
+
+func (h *Hit) sameEntry(o Hit) bool { return o.List == h.List && o.Entry == h.Entry }
+
+func byScore(a, b Hit) int { return cmp.Compare(b.Score, a.Score) }
 
 // trim to mostHits. Alerts come first, however many hits with a higher score are none.
 func (r *Result) trim() {
@@ -196,16 +222,33 @@ func (r *Result) With(later ...Hit) *Result {
 		if r == nil {
 			r = &Result{Lists: []Source{}}
 		}
-		i := slices.IndexFunc(r.Hits, func(o Hit) bool { return o.List == h.List && o.Entry == h.Entry })
+		i := slices.IndexFunc(r.Hits, h.sameEntry)
 		switch {
 		case i < 0:
 			r.Hits = append(r.Hits, h)
 		case r.Hits[i].Sum != h.Sum || !r.Hits[i].Alert:
 			r.Hits[i] = h
 		}
-		slices.SortStableFunc(r.Hits, func(a, b Hit) int { return cmp.Compare(b.Score, a.Score) })
+		slices.SortStableFunc(r.Hits, byScore)
 	}
 	return r
+}
+
+// WithEarlier adds the alerts of an earlier comparison, for entries that r has no alert of. r may
+// be nil.
+func (r *Result) WithEarlier(earlier ...Hit) *Result {
+	for _, h := range earlier {
+		if r == nil || !slices.ContainsFunc(r.Hits, func(o Hit) bool { return o.Alert && h.sameEntry(o) }) {
+			r = r.With(h)
+		}
+	}
+	return r
+}
+
+// HasAlert reports whether r already has an alert for the entry of h, as that entry is now. r may
+// be nil.
+func (r *Result) HasAlert(h Hit) bool {
+	return r != nil && slices.ContainsFunc(r.Hits, func(o Hit) bool { return o.Alert && h.sameEntry(o) && o.Sum == h.Sum })
 }
 
 // Versions of the lists that were asked; r may be nil.
@@ -223,6 +266,7 @@ func hitOf(h match.Hit, e *list.Entry, alert bool) Hit {
 	out := Hit{List: h.List, Version: h.Version, Matcher: h.Matcher, Entry: h.Entry, Sum: hex.EncodeToString(e.Sum[:]), Score: h.Score, Certain: h.Certain,
 		Alert: alert, Listed: listed(e, h.Alias), Parts: []Part{}}
 	for _, p := range h.Parts {
+		p.Listed = clip(p.Listed, maxValue)
 		out.Parts = append(out.Parts, Part(p))
 	}
 	return out
@@ -231,17 +275,21 @@ func hitOf(h match.Hit, e *list.Entry, alert bool) Hit {
 // Show an entry to people.
 func Show(e *list.Entry) Listed { return listed(e, 0) }
 
-// listed is what people are shown of an entry.
+// listed is what people are shown of an entry. Every value is bounded, so that a hit always fits
+// into a log entry.
 func listed(e *list.Entry, name int) Listed {
-	l := Listed{Kind: e.Kind, Name: e.Names[name].Text, Weak: e.Names[name].Weak, Nationalities: e.Nationalities, Programs: e.Programs, Remarks: e.Remarks}
+	l := Listed{Kind: e.Kind, Name: clip(e.Names[name].Text, maxValue), Weak: e.Names[name].Weak, Nationalities: e.Nationalities, Remarks: e.Remarks}
 	for _, n := range e.Names[:min(len(e.Names), mostShown)] {
-		l.Names = append(l.Names, n.Text)
+		l.Names = append(l.Names, clip(n.Text, maxValue))
 	}
 	for _, b := range e.Births[:min(len(e.Births), mostShown)] {
 		l.Births = append(l.Births, b.String())
 	}
 	for _, d := range e.Documents[:min(len(e.Documents), mostShown)] {
-		l.Documents = append(l.Documents, d.String())
+		l.Documents = append(l.Documents, clip(d.String(), maxValue))
+	}
+	for _, p := range e.Programs[:min(len(e.Programs), mostShown)] {
+		l.Programs = append(l.Programs, clip(p, maxValue))
 	}
 	l.Remarks = clip(l.Remarks, mostRemarks)
 	return l

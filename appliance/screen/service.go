@@ -58,6 +58,7 @@ type Service struct {
 	Config
 	library *library
 
+	stalls    stalls
 	forecasts forecasts
 	sampling  sync.Mutex // one at a time: it makes another index
 }

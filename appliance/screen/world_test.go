@@ -88,7 +88,10 @@ func (w *world) proposer() *act.Proposer {
 
 func sum(s string) []byte { h := sha256.Sum256([]byte(s)); return h[:] }
 
-func founded(t testing.TB) *world {
+func founded(t testing.TB) *world { return foundedAt(t, command.Version) }
+
+// foundedAt returns a world whose active command version is version.
+func foundedAt(t testing.TB, version uint32) *world {
 	t.Helper()
 	w := &world{t: t, dir: t.TempDir(), now: time.Date(2026, 11, 20, 9, 0, 0, 0, time.UTC)}
 	var err error
@@ -104,7 +107,7 @@ func founded(t testing.TB) *world {
 		must(t, err)
 		return &command.Tenant{Id: id, Name: "Bank", Key: key, CreatedNs: 1}, &command.Client{Id: "cli_" + id, Tenant: id, Name: "x", Roles: []string{state.PlatformAdmin}, Key: sum(id), CreatedNs: 1}
 	}
-	w.do(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: sum("code"), Version: command.Version})
+	w.do(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: sum("code"), Version: version})
 	one, admin := tenant(bank)
 	w.do(command.Type_SETUP, "", &command.Setup{SetupCode: sum("code"), Tenant: one, Admin: admin})
 	one, admin = tenant(other)

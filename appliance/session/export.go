@@ -30,7 +30,8 @@ type record struct {
 	Consent  consent           `json:"consent"`
 	Metadata map[string]string `json:"metadata,omitempty"`
 	Document map[string]string `json:"document,omitempty"`
-	Pictures []string          `json:"pictures,omitempty"` // paths in the archive
+	Entered  []Identity        `json:"entered_identities,omitempty"` // typed by a reviewer
+	Pictures []string          `json:"pictures,omitempty"`           // paths in the archive
 	evidence map[string]*command.Evidence
 	row      *command.Session
 }
@@ -128,6 +129,13 @@ func (s *Service) record(tenant, session string) (*record, error) {
 		name := path.Join(row.Id, e.Slot+"."+cmp.Or(kind, "bin"))
 		r.Pictures = append(r.Pictures, name)
 		r.evidence[name] = e
+	}
+	history, err := s.History(u, tenant, row.Id)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range history.Entered {
+		r.Entered = append(r.Entered, e.Identity)
 	}
 	var result *command.Result
 	err = s.State.View(func(v *state.View) (err error) { result, err = v.Result(tenant, row.Id); return err })

@@ -3,8 +3,8 @@ package session
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
+	"slices"
 
 	"gatehouse/appliance/act"
 	"gatehouse/appliance/decide"
@@ -29,45 +29,26 @@ func (s *Service) Screened(ctx context.Context, tenant, session string) (*screen
 	if err != nil {
 		return nil, err
 	}
-	var result *command.Result
-	err = s.State.View(func(v *state.View) (err error) {
-		if result, err = v.Result(tenant, session); !errors.Is(err, state.ErrNotFound) {
-			return err
-		}
-		all, err := v.EarlierResults(tenant, session) // other pictures were asked for, and did not come
-		if len(all) > 0 {
-			result = all[len(all)-1]
-		}
-		return err
-	})
-	if err != nil || result == nil {
-		return nil, err
-	}
-	b, err := u.Open(place("results", "detail", session), result.Detail)
-	if err != nil {
-		return nil, damaged(err, "the result of session "+session)
-	}
-	defer clear(b)
-	return s.hits(ctx, row, u, b)
+	return s.screening(ctx, row, u)
 }
 
-// hits of a result's detail, and those since. Whom people may yet approve is compared again
-// now: the lists may have changed while the session was rejected or waited for a picture, and
-// a result has room for some alerts only.
-func (s *Service) hits(ctx context.Context, row *command.Session, u *keys.Subject, detail []byte) (*screen.Result, error) {
-	var kept struct {
-		Document  *document.Document
-		Screening *screen.Result
+// screening returns all stored hits of a session. A session in review is also screened again now:
+// the lists may have changed while it was rejected or waited for a picture, and a result has
+// room for some alerts only.
+func (s *Service) screening(ctx context.Context, row *command.Session, u *keys.Subject) (*screen.Result, error) {
+	h, err := s.History(u, row.Tenant, row.Id)
+	if err != nil {
+		return nil, err
 	}
-	if err := json.Unmarshal(detail, &kept); err != nil {
-		return nil, damaged(err, "the result of session "+row.Id)
-	}
-	all, err := s.Screening.Since(row.Tenant, row.Id, u, kept.Screening)
+	all, err := s.Screening.Since(row.Tenant, row.Id, u, h.Screening)
 	if err != nil {
 		return nil, damaged(err, "the hits of session "+row.Id)
 	}
+	if all != nil && all.Missing == screen.NoName && len(h.Queries) > 0 {
+		all.Missing = ""
+	}
 	if row.State == state.InReview {
-		now, err := s.Screening.Search(ctx, row.Tenant, row.Subject, verify.Holder(kept.Document))
+		now, err := s.Screening.Search(ctx, row.Tenant, row.Subject, h.Queries...)
 		if err != nil {
 			return nil, err
 		}
@@ -76,9 +57,39 @@ func (s *Service) hits(ctx context.Context, row *command.Session, u *keys.Subjec
 			if all.Missing = now.Missing; len(now.Names) > 0 {
 				all.Current = now.Versions()
 			}
+		} else if all != nil {
+			all.Missing = "" // no list is active any more
 		}
 	}
 	return all, s.Screening.Judged(row.Tenant, row.Subject, all)
+}
+
+// NeedsName reports whether a list is active and the case has no name to compare with it.
+func (s *Service) NeedsName(c *command.Case) (needed bool, err error) {
+	err = s.State.View(func(v *state.View) error {
+		if _, err := v.Identity(c.Tenant, c.Session); !errors.Is(err, state.ErrNotFound) {
+			return err
+		}
+		lists, err := v.Lists(c.Tenant)
+		needed = slices.ContainsFunc(lists, state.Applies)
+		return err
+	})
+	if err != nil || !needed {
+		return false, err
+	}
+	// Sessions of 0.2.0 have the name in their result only. An unreadable one counts as unnamed,
+	// so that it does not fail the whole queue; opening the case reports the cause.
+	q, err := s.Holder(c.Tenant, c.Session)
+	return err != nil || len(q.Names) == 0, nil
+}
+
+// CanEnterIdentity reports whether the cluster's active version accepts typed identities.
+func (s *Service) CanEnterIdentity() (can bool) {
+	err := s.State.View(func(v *state.View) error {
+		can = v.Version() >= uint64(command.Since(command.Type_ENTER_IDENTITY))
+		return nil
+	})
+	return can && err == nil
 }
 
 // Cleared checks that screening allows the approval of a session in review, and returns the
@@ -88,10 +99,19 @@ func (s *Service) Cleared(ctx context.Context, tenant, session string) (*command
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
+	// The state machine refuses or replays the approval of a session that is not in review.
+	if row, err := s.session(tenant, session); err != nil || row.State != state.InReview {
+		return nil, err
+	}
 	r, err := s.Screened(ctx, tenant, session)
 	switch {
 	case err != nil || r == nil:
 		return nil, err
+	case r.Missing == screen.NoName && !s.CanEnterIdentity():
+		return nil, problem.New(problem.NotScreened, "a screening list is active, and the case has no name to compare with it").
+			To("ask for a new picture of the document; or enter the name, once your administrator has finished the upgrade with 'gatehouse cluster finalise'")
+	case r.Missing == screen.NoName:
+		return nil, act.Refusal(state.NotScreened)
 	case r.Missing == screen.Unloaded:
 		return nil, problem.New(problem.Unavailable, "the screening lists could not be loaded, so nobody can be approved now").To("try again in a minute; the node's log has the cause")
 	case r.Alerts() > 0:
@@ -130,13 +150,8 @@ func (s *Service) Holder(tenant, session string) (q match.Query, err error) {
 	if err := s.State.View(func(v *state.View) (err error) { result, err = v.Result(tenant, session); return err }); err != nil {
 		return q, err
 	}
-	b, err := u.Open(place("results", "detail", session), result.Detail)
-	if err != nil {
-		return q, damaged(err, "the result of session "+session)
-	}
-	defer clear(b)
 	var kept struct{ Document *document.Document }
-	if err := json.Unmarshal(b, &kept); err != nil {
+	if err := openJSON(u, place("results", "detail", session), result.Detail, &kept); err != nil {
 		return q, damaged(err, "the result of session "+session)
 	}
 	return verify.Holder(kept.Document), nil

@@ -83,7 +83,7 @@ func (s *Service) shownTo(ctx context.Context, c access.Caller, row *command.Ses
 				return nil, err
 			}
 		}
-	} else if kept.Screening, err = s.hits(ctx, row, u, detail); err != nil {
+	} else if kept.Screening, err = s.screening(ctx, row, u); err != nil {
 		return nil, err
 	}
 	if l := kept.Likeness; l != nil {

@@ -371,10 +371,20 @@ func (s *Service) complete(ctx context.Context, c access.Caller, row *command.Se
 	if p.Result.Detail, err = sealJSON(u, place("results", "detail", row.Id), Detail{r.Document, &r.Face, r.Likeness, r.Screening}); err != nil {
 		return err
 	}
-	if p.Identity, err = screen.Keep(u, row.Id, r.Holder); err != nil {
+	before := &History{}
+	if state.AskedAgain(row) {
+		if before, err = s.History(u, row.Tenant, row.Id); err != nil {
+			return err
+		}
+	}
+	identities := screen.AddQuery(nil, r.Holder)
+	for _, q := range before.Queries {
+		identities = screen.AddQuery(identities, q)
+	}
+	if p.Identity, err = screen.Keep(u, row.Id, identities...); err != nil {
 		return err
 	}
-	if p.Identity != nil {
+	if p.Identity != nil || came == state.Approved {
 		p.Screened = r.Screening.Versions()
 	}
 	switch came {
@@ -395,6 +405,9 @@ func (s *Service) complete(ctx context.Context, c access.Caller, row *command.Se
 	events, err := s.events(c, u, row, r, by, came, p.Reasons)
 	if err != nil {
 		return err
+	}
+	if slices.Contains(before.Reasons, screen.HitReason) && !slices.Contains(p.Reasons, screen.HitReason) {
+		p.Reasons = append(p.Reasons, screen.HitReason) // the hit outlasts the pictures that led to it
 	}
 	if _, err = s.Propose(ctx, c, command.Type_COMPLETE, p, nil, events...); err == nil {
 		s.finished(row.Tenant, came)

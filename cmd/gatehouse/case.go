@@ -100,7 +100,8 @@ Example:
 			manual: `
 The session becomes approved or rejected. If two people must agree, the first vote stays
 hidden and decides nothing; then another person must claim the case. If the two
-disagree, compliance decides.
+disagree, compliance decides. While a screening list is active, an approval needs a
+screened name: see 'case identify'.
 
 Reasons to approve:
   same_person         the document is genuine and belongs to the person
@@ -141,6 +142,39 @@ Example:
 						return err
 					}
 					return with(c, func(n *client.Client) (*api.Case, error) { return n.DecideCase(ctx, *key, args[0], d) }, describeCase)
+				}
+			},
+		},
+		{
+			name: "case identify", args: "CASE --identity-file FILE", online: true, summary: "enter and screen the identity in a case that you have claimed",
+			manual: `
+While a screening list is active, a case without a name cannot be approved: it has the
+reason screening.not_screened. Type the identity from the document; you can also complete
+or correct one that was misread. It is recorded as typed by you, screened now, and
+rescreened whenever a list changes. A hit moves the case to compliance. Names that were
+read or typed before are still screened, and their hits stay.
+
+The identity is personal data, so it is read from a file or stdin, and stored encrypted.
+The file has three lines: the full name, the date of birth and the document number.
+
+  Anna Maria Eriksson
+  1974-08-12
+  L898902C3
+
+Example:
+  gatehouse case identify cas_06c2t0e6o1qk5f3b2a1s9d8f7g --identity-file identity.txt`,
+			flags: func(fs *flag.FlagSet) func(context.Context, *call, []string) error {
+				file := fs.String("identity-file", "", "read name, date of birth and document number from this `FILE` (- is stdin)")
+				key := defineKey(fs)
+				return func(ctx context.Context, c *call, args []string) error {
+					if err := arguments(args, "CASE"); err != nil {
+						return err
+					}
+					identity, err := readIdentity(*file)
+					if err != nil {
+						return err
+					}
+					return with(c, func(n *client.Client) (*api.Case, error) { return n.EnterIdentity(ctx, *key, args[0], identity) }, describeCase)
 				}
 			},
 		},
@@ -268,6 +302,25 @@ func readNote(file string) (*string, error) {
 	return &text, nil
 }
 
+// maxIdentityFile is more than the bytes of the longest identity that a node accepts.
+const maxIdentityFile = 4 << 10
+
+// readIdentity reads a file of three lines: name, date of birth and document number.
+func readIdentity(file string) (api.CaseIdentity, error) {
+	if file == "" {
+		return api.CaseIdentity{}, fmt.Errorf("%w: it needs --identity-file: 'gatehouse help case identify' shows its format", errUsage)
+	}
+	b, err := readSmall(file, maxIdentityFile)
+	if err != nil {
+		return api.CaseIdentity{}, err
+	}
+	lines := strings.Split(strings.TrimSpace(strings.TrimPrefix(string(b), "\ufeff")), "\n")
+	if len(lines) != 3 || !utf8.Valid(b) {
+		return api.CaseIdentity{}, &inputError{file, errors.New("it must have three lines of UTF-8 text: the name, the date of birth (1974-08-12) and the document number")}
+	}
+	return api.CaseIdentity{Name: strings.TrimSpace(lines[0]), BirthDate: strings.TrimSpace(lines[1]), DocumentNumber: strings.TrimSpace(lines[2])}, nil
+}
+
 func describeCases(all *api.Cases) string {
 	var w strings.Builder
 	for _, c := range all.Cases {
@@ -307,6 +360,9 @@ func describeCase(c *api.Case) string {
 	}
 	if c.ClaimedBy != nil && c.ClaimedUntil != nil {
 		line(&w, "claimed", "by "+*c.ClaimedBy+" until "+clock(*c.ClaimedUntil))
+	}
+	for _, i := range or(c.Identities, nil) {
+		line(&w, "identity", fmt.Sprintf("%s by %s: %s, born %s, document %s", clock(i.At), i.By, i.Name, i.BirthDate, i.DocumentNumber))
 	}
 	for _, s := range c.Steps {
 		describeStep(&w, string(s.Action), &s)

@@ -10,7 +10,8 @@ const caseID, casePath = "cas_06c2t0e6o1qk5f3b2a1s9d8f7g", "/v1/cases/cas_06c2t0
 func caseIn(state string) map[string]any {
 	return map[string]any{"id": caseID, "session": sessionID, "subject": subjectID, "state": state, "desk": "review", "priority": 2, "people": 2, "voted": true,
 		"reasons": []any{"duplicate.face"}, "opened_at": at, "due_at": at, "overdue": true, "claimed_by": "cli_1", "claimed_until": at,
-		"steps": []any{map[string]any{"action": "escalate", "by": "cli_2", "at": at, "note": "Twins \x1b[2J"}}}
+		"steps":      []any{map[string]any{"action": "escalate", "by": "cli_2", "at": at, "note": "Twins \x1b[2J"}},
+		"identities": []any{map[string]any{"name": "Anna Eriksson", "birth_date": "1974-08-12", "document_number": "L898902C3", "by": "cli_3", "at": at}}}
 }
 
 func reviewOf(s map[string]any) map[string]any {
@@ -26,9 +27,11 @@ func TestCaseCommands(t *testing.T) {
 	n := newStandIn(t, map[string]reply{
 		"GET /v1/cases": {200, map[string]any{"cases": []any{caseIn("open")}, "free": 3, "mine": 1, "overdue": 2, "next": "nnn"}}, "POST /v1/cases/next": open, "GET " + casePath: open,
 		"POST " + casePath + "/claim": open, "POST " + casePath + "/release": open, "POST " + casePath + "/decision": decided, "POST " + casePath + "/escalate": open, "POST " + casePath + "/reopen": open, "POST " + casePath + "/retake": open,
-		"GET /v1/sessions/" + sessionID: {200, reviewOf(decidedSession())},
+		"POST " + casePath + "/identity": open,
+		"GET /v1/sessions/" + sessionID:  {200, reviewOf(decidedSession())},
 	})
 	n.save(t, "note", "He is known\n")
+	n.save(t, "identity", "\ufeffAnna Eriksson\r\n1974-08-12\r\nL898902C3\r\n")
 	note := " --note-file " + n.path("note")
 	for _, c := range []struct {
 		args, asks, body string
@@ -41,6 +44,8 @@ func TestCaseCommands(t *testing.T) {
 		{"case release " + caseID, "POST " + casePath + "/release", "", []string{caseID}},
 		{"case decide " + caseID + " --outcome approved --reason same_person" + note, "POST " + casePath + "/decision", `{"note":"He is known","outcome":"approved","reason":"same_person"}`, []string{"APPROVED by cli_2 (same_person)"}},
 		{"case escalate " + caseID + note, "POST " + casePath + "/escalate", `{"note":"He is known"}`, []string{caseID}},
+		{"case identify " + caseID + " --identity-file " + n.path("identity"), "POST " + casePath + "/identity", `{"birth_date":"1974-08-12","document_number":"L898902C3","name":"Anna Eriksson"}`,
+			[]string{"by cli_3: Anna Eriksson, born 1974-08-12, document L898902C3"}},
 		{"case reopen " + caseID, "POST " + casePath + "/reopen", `{}`, []string{caseID}},
 		{"case retake " + caseID + " selfie document_front", "POST " + casePath + "/retake", `{"pictures":[{"reason":"retake","slot":"selfie"},{"reason":"retake","slot":"document_front"}]}`, []string{caseID}},
 		{"session get " + sessionID, "GET /v1/sessions/" + sessionID, "", []string{"Review: APPROVED by cli_2 (same_person)", "earlier vote   2026-11-24 09:00:00 UTC by cli_1: rejected (not_live)", "Decision: REVIEW"}},
@@ -62,7 +67,7 @@ func TestCaseCommands(t *testing.T) {
 	for args, says := range map[string]string{
 		"case list --desk front": "--desk", "case next x": "no arguments", "case show " + caseID: "--purpose", "case claim": "CASE", "case decide " + caseID: "--outcome",
 		"case decide " + caseID + " --outcome approved --reason because": "--reason", "case retake " + caseID: "SLOT", "case retake " + caseID + " face": "face",
-		"case retake " + caseID + " selfie --reason ugly": "ugly",
+		"case retake " + caseID + " selfie --reason ugly": "ugly", "case identify " + caseID: "--identity-file",
 	} {
 		o := n.do(t, words(args)...)
 		if o.code != 2 {

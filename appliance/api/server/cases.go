@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/problem"
 	"gatehouse/appliance/review"
+	"gatehouse/appliance/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -51,8 +52,12 @@ func (s *server) GetCase(w http.ResponseWriter, r *http.Request, id api.CaseID, 
 			return err
 		}
 		out := caseOf(one, c)
-		for i, note := range one.Notes {
-			out.Steps[i].Note = some(note)
+		if len(one.Entered) > 0 {
+			var all []api.EnteredIdentity
+			for _, e := range one.Entered {
+				all = append(all, api.EnteredIdentity{Name: e.Name, BirthDate: e.Birth, DocumentNumber: e.Number, By: e.By, At: at(e.At.UnixNano())})
+			}
+			out.Identities = &all
 		}
 		if len(one.Before) > 0 {
 			all := []api.Decision{}
@@ -132,6 +137,12 @@ func (s *server) DecideCase(w http.ResponseWriter, r *http.Request, id api.CaseI
 	})
 }
 
+func (s *server) EnterIdentity(w http.ResponseWriter, r *http.Request, id api.CaseID, params api.EnterIdentityParams) {
+	told(s, w, r, params.IdempotencyKey, func(c access.Caller, in api.CaseIdentity, idem *act.Idempotency) (*review.Case, error) {
+		return s.Cases.EnterIdentity(r.Context(), c, id, session.Identity{Name: in.Name, Birth: in.BirthDate, Number: in.DocumentNumber}, idem)
+	})
+}
+
 func (s *server) EscalateCase(w http.ResponseWriter, r *http.Request, id api.CaseID, params api.EscalateCaseParams) {
 	told(s, w, r, params.IdempotencyKey, func(c access.Caller, in api.CaseNote, idem *act.Idempotency) (*review.Case, error) {
 		return s.Cases.Escalate(r.Context(), c, id, said(in.Note), idem)
@@ -177,8 +188,15 @@ func caseOf(c *review.Case, by access.Caller) api.Case {
 		out.People = 2
 	}
 	out.Reasons = append(out.Reasons, c.Reasons...)
-	for _, one := range c.Steps {
-		out.Steps = append(out.Steps, caseStep(one))
+	for i, one := range c.Steps {
+		if one.Action == state.StepIdentify { // clients generated for 0.3.0 fail on an action that they do not know
+			continue
+		}
+		step := caseStep(one)
+		if c.Notes != nil {
+			step.Note = some(c.Notes[i])
+		}
+		out.Steps = append(out.Steps, step)
 	}
 	if c.State == state.CaseDecided {
 		out.Review = reviewed(state.Votes(c.Case))

@@ -98,6 +98,9 @@ type ServerInterface interface {
 	// JudgeHit Say whether a screening list names the person of a case that you have claimed
 	// (POST /v1/cases/{case}/hits)
 	JudgeHit(w http.ResponseWriter, r *http.Request, pCase CaseID, params JudgeHitParams)
+	// EnterIdentity Enter and screen the identity in a case that you have claimed
+	// (POST /v1/cases/{case}/identity)
+	EnterIdentity(w http.ResponseWriter, r *http.Request, pCase CaseID, params EnterIdentityParams)
 	// ReleaseCase Release a case for others
 	// (POST /v1/cases/{case}/release)
 	ReleaseCase(w http.ResponseWriter, r *http.Request, pCase CaseID, params ReleaseCaseParams)
@@ -1505,6 +1508,56 @@ func (siw *ServerInterfaceWrapper) JudgeHit(w http.ResponseWriter, r *http.Reque
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.JudgeHit(w, r, pCase, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// EnterIdentity operation middleware
+func (siw *ServerInterfaceWrapper) EnterIdentity(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "case" -------------
+	var pCase CaseID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "case", r.PathValue("case"), &pCase, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "case", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params EnterIdentityParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.EnterIdentity(w, r, pCase, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -5032,6 +5085,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/decision", wrapper.DecideCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/escalate", wrapper.EscalateCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/hits", wrapper.JudgeHit)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/identity", wrapper.EnterIdentity)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/release", wrapper.ReleaseCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/reopen", wrapper.ReopenCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/retake", wrapper.RetakeCase)

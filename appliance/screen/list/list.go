@@ -116,6 +116,7 @@ type gathering struct {
 // entry of an id: the one that is there, or a new one. It holds until the next one is asked
 // for.
 func (g *gathering) entry(id string) (e *Entry, fresh bool, err error) {
+	id = CleanID(id)
 	i, there := g.at[id]
 	if !there {
 		if id == "" {

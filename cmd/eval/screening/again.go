@@ -155,6 +155,6 @@ func named(ctx context.Context, t *keys.Tenant, w *match.Watch, c *onFile) (bool
 	if err != nil {
 		return false, err
 	}
-	hits, err := w.Search(ctx, q)
+	hits, err := w.Search(ctx, q[0]) // file keeps one identity
 	return len(hits) > 0 && (hits[0].Certain || hits[0].Score >= match.Alert), err
 }
