@@ -28,6 +28,14 @@ type List struct {
 	State           string
 	Bad             bool         // it is not up to date
 	Active, Waiting *ListVersion // nil: there is none
+	Undo            *ListUndo    // nil: none is proposed
+}
+
+// ListUndo is an undo that waits for four-eyes approval.
+type ListUndo struct {
+	By  string
+	At  time.Time
+	Own bool // the visitor proposed it
 }
 
 // ListVersion is one import.
@@ -46,6 +54,7 @@ type OneList struct {
 	Form
 	List
 	MayChange bool
+	HasBefore bool // an undo would reactivate a version
 	Changes   []ListChange
 	More      int // that are not shown
 	Forecast  *Forecast

@@ -227,7 +227,17 @@ func Refusal(r state.Refusal) error {
 	case state.NoChange:
 		return problem.New(problem.NotFound, "no such change waits for a second person")
 	case state.OwnChange:
-		return problem.New(problem.SecondPerson, "another person than the one who has proposed the change must approve it, with a credential that is older than the change")
+		return problem.New(problem.SecondPerson, "you cannot approve this change: the approver must not be its author, and needs a credential created before it was proposed").
+			To("ask a colleague to approve it")
+	case state.ApproverTooNew:
+		return problem.New(problem.SecondPerson, "you cannot be the second person: your credential was created after the proposal or the first vote").
+			To("ask a colleague with an older credential, or have it proposed again; in a case, a request for new pictures restarts the vote")
+	case state.ApproverRelated:
+		return problem.New(problem.SecondPerson, "you cannot be the second person: your credential recently created or reset the first person's, or the other way round, directly or through others").
+			To("ask another colleague, or wait until the cooling-off period has passed (24 hours, or four_eyes.cooling_off_hours in the settings)")
+	case state.SameCreator:
+		return problem.New(problem.SecondPerson, "you cannot be the second person: the same person recently created or reset both your credential and the first person's, and the settings refuse that (four_eyes.refuse_same_creator)").
+			To("ask a colleague with an older credential, or wait until the cooling-off period has passed (24 hours, or four_eyes.cooling_off_hours)")
 	case state.OverQuota:
 		p := problem.New(problem.OverQuota, "your organisation has submitted as many verifications in the last minute as it may")
 		p.After = QuotaPause
@@ -241,7 +251,7 @@ func Refusal(r state.Refusal) error {
 	case state.ListInForce:
 		return problem.New(problem.Busy, "a version of the list is in force").To("undo its activation first")
 	case state.SecondPerson:
-		return problem.New(problem.SecondPerson, "the list would lose more than a tenth of its entries or names, or go back to an earlier day").To("have another person do it")
+		return problem.New(problem.SecondPerson, "this change needs four eyes: the list would lose more than a tenth of its entries or names since two people last approved it, go back to an earlier day, or was undone after the import").To("ask a colleague to send the same request")
 	case state.TooManyLists:
 		return problem.New(problem.Exists, "a tenant can have at most %d screening lists: remove one first", state.MaxLists)
 	case state.TooManyMembers:

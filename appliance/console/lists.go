@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -45,6 +46,9 @@ func (v *visit) allLists() (*ui.Lists, error) {
 
 func (v *visit) listed(l *command.List) ui.List {
 	out := ui.List{Name: l.Name, State: "not in force", Active: version(l.Active), Waiting: version(l.Waiting)}
+	if p := state.PendingUndo(l, v.Sessions.Now().UnixNano()); p != nil {
+		out.Undo = &ui.ListUndo{By: v.Staff.Name(v.who.Tenant, p.By.GetId()), At: at(p.AtNs), Own: p.By.GetId() == v.who.Client}
+	}
 	if l.Active != nil {
 		standing := v.Sessions.Screening.Standing(l)
 		out.Bad = standing != screen.Current
@@ -79,7 +83,7 @@ func (v *visit) oneList() error {
 	if err != nil {
 		return err
 	}
-	p := &ui.OneList{Form: form(), List: v.listed(l), MayChange: v.who.May(v.pages["activateList"].Route)}
+	p := &ui.OneList{Form: form(), List: v.listed(l), HasBefore: l.Before != nil, MayChange: v.who.May(v.pages["activateList"].Route)}
 	for _, shown := range []*ui.ListVersion{p.Active, p.Waiting} {
 		if shown != nil {
 			shown.By = v.Staff.Name(v.who.Tenant, shown.By)
@@ -150,6 +154,9 @@ func (v *visit) chooseList(do func(context.Context, access.Caller, string, strin
 		return err
 	}
 	l, err := do(v.ctx(), v.who, v.r.PathValue("list"), v.r.PostForm.Get("version"), idem)
+	if errors.Is(err, screen.ErrUndoProposed) {
+		return v.to("/console/lists/"+v.r.PathValue("list"), "done", "waits")
+	}
 	if err != nil {
 		return err
 	}

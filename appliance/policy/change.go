@@ -3,6 +3,7 @@ package policy
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"strconv"
 	"time"
@@ -115,9 +116,28 @@ func (k *Keeper) Check(ctx context.Context, c access.Caller, kind string, text [
 	if err != nil {
 		return nil, problem.Written(kind, err)
 	}
+	if err := k.checkVersion(read.JSON); err != nil {
+		return nil, err
+	}
 	out.sum = sha256.Sum256(read.JSON)
 	out.Changes, err = k.changes(c.Tenant, kind, now.plain, out.plain, read.JSON)
 	return out, err
+}
+
+// checkVersion refuses a document with four_eyes until the cluster enforces it. Nodes of an
+// earlier release could not read such settings, and would stop deciding for the tenant.
+func (k *Keeper) checkVersion(document []byte) error {
+	var members map[string]json.RawMessage
+	if err := json.Unmarshal(document, &members); err != nil {
+		return err
+	}
+	return k.State.View(func(v *state.View) error {
+		if _, ok := members["four_eyes"]; ok && !v.FourEyes() {
+			return problem.New(problem.ClusterState, "four_eyes cannot be set before the cluster's upgrade is finalised").
+				To("upgrade all nodes and run 'gatehouse cluster finalise', or leave four_eyes out")
+		}
+		return nil
+	})
 }
 
 // webhooks of a document as the state takes them; nil: it says nothing of any.
@@ -200,50 +220,91 @@ func (k *Keeper) Change(ctx context.Context, c access.Caller, kind string, text 
 	p := &command.Policy{Tenant: c.Tenant, Sealed: sealed, Sum: d.sum[:]}
 	if kind == state.Settings {
 		p.Second, p.Without = d.Settings.Changes.Second, d.Settings.Screening.Without
+		p.CoolingOffHours, p.RefuseSameCreator = uint32(d.Settings.FourEyes.CoolingOffHours), d.Settings.FourEyes.RefuseSameCreator
 		if p.Webhooks, err = k.webhooks(c, d.Settings.Webhooks); err != nil {
 			return nil, err
 		}
 	}
-	return k.change(ctx, c, kind, &command.ChangePolicy{Policy: p}, seen, idem, map[string]string{"changes": strconv.Itoa(len(d.Changes)), "sha256": fmt.Sprintf("%x", d.sum)})
+	e := activation(c, kind)
+	e.Facts = map[string]string{"changes": strconv.Itoa(len(d.Changes)), "sha256": fmt.Sprintf("%x", d.sum)}
+	if kind == state.Rules {
+		e.PolicyVersion = d.Rules.Version()
+	}
+	s, err := k.standing(ctx, c.Tenant, kind)
+	if err != nil {
+		return nil, err
+	}
+	return k.change(ctx, c, &command.ChangePolicy{Kind: kind, Policy: p, Revision: s.Revision}, seen, idem, e)
 }
 
 // Restore has an earlier version count; nil: whichever counted before.
 func (k *Keeper) Restore(ctx context.Context, c access.Caller, kind string, n *uint64, seen *uint64, idem *act.Idempotency) (*Document, error) {
-	p := &command.ChangePolicy{Undo: n == nil}
+	s, err := k.standing(ctx, c.Tenant, kind)
+	if err != nil {
+		return nil, err
+	}
+	p, e := &command.ChangePolicy{Kind: kind, Undo: n == nil, Revision: s.Revision}, activation(c, kind)
 	if n != nil {
 		p.Number = *n
+	} else if len(s.Before) > 0 {
+		n = &s.Before[len(s.Before)-1]
 	}
-	return k.change(ctx, c, kind, p, seen, idem, nil)
+	if n != nil && *n <= s.Newest { // otherwise the state refuses the command
+		if e.PolicyVersion, err = k.policyVersion(c.Tenant, kind, *n); err != nil {
+			return nil, err
+		}
+	}
+	return k.change(ctx, c, p, seen, idem, e)
 }
 
-func (k *Keeper) change(ctx context.Context, c access.Caller, kind string, p *command.ChangePolicy, seen *uint64, idem *act.Idempotency, facts map[string]string) (*Document, error) {
-	if seen == nil {
-		if err := k.Cluster.Read(ctx); err != nil {
-			return nil, err
-		}
-		if err := k.State.View(func(v *state.View) error {
-			s, err := v.Standing(c.Tenant, kind)
-			p.Revision = s.GetRevision()
-			return err
-		}); err != nil {
-			return nil, err
-		}
-	} else {
+func activation(c access.Caller, kind string) *command.Event {
+	return act.Event(c, map[string]audit.Action{state.Rules: audit.RulesActivate, state.Settings: audit.ConfigActivate}[kind], kind, "")
+}
+
+// standing returns the cluster's current standing of a tenant's rules or settings.
+func (k *Keeper) standing(ctx context.Context, tenant, kind string) (s *command.Standing, err error) {
+	if err := k.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	err = k.State.View(func(v *state.View) (err error) { s, err = v.Standing(tenant, kind); return err })
+	return s, err
+}
+
+// policyVersion returns the policy_version that decisions by version n of the rules will carry,
+// or "" for settings. It is not stored, because it covers the built-in rules of the running release.
+func (k *Keeper) policyVersion(tenant, kind string, n uint64) (string, error) {
+	if kind != state.Rules {
+		return "", nil
+	}
+	rules, err := k.rules(tenant, n)
+	if err != nil {
+		return "", err
+	}
+	return rules.Version(), nil
+}
+
+func (k *Keeper) change(ctx context.Context, c access.Caller, p *command.ChangePolicy, seen *uint64, idem *act.Idempotency, e *command.Event) (*Document, error) {
+	if seen != nil {
 		p.Revision = *seen
 	}
-	p.Kind = kind
-	e := act.Event(c, map[string]audit.Action{state.Rules: audit.RulesActivate, state.Settings: audit.ConfigActivate}[kind], kind, "")
-	e.Facts = facts
 	if _, err := k.Propose(ctx, c, command.Type_CHANGE_POLICY, p, idem, e); err != nil {
 		return nil, err
 	}
-	return k.Get(ctx, c, kind, nil)
+	return k.Get(ctx, c, p.Kind, nil)
 }
 
-// Settle a change that waits: somebody else than its proposer approves it, or anybody drops
-// it.
+// Settle approves a pending change, subject to the four-eyes check, or drops it, which anyone may.
 func (k *Keeper) Settle(ctx context.Context, c access.Caller, kind string, change uint64, approve bool, idem *act.Idempotency) (*Document, error) {
+	s, err := k.standing(ctx, c.Tenant, kind)
+	if err != nil {
+		return nil, err
+	}
 	e := act.Event(c, map[string]audit.Action{state.Rules: audit.RulesApprove, state.Settings: audit.ConfigApprove}[kind], kind, "")
+	if w := s.Waiting; approve && w != nil && w.Change == change {
+		if e.PolicyVersion, err = k.policyVersion(c.Tenant, kind, w.Number); err != nil {
+			return nil, err
+		}
+	}
 	if _, err := k.Propose(ctx, c, command.Type_SETTLE_POLICY, &command.SettlePolicy{Kind: kind, Change: change, Approve: approve}, idem, e); err != nil {
 		return nil, err
 	}

@@ -272,6 +272,9 @@ format: 1
 # webhooks:                     # these and no others; left out: as 'gatehouse webhook' has them
 #   - {url: "https://branch.bank.example/hooks", events: [session.decided]}
 # changes: {second_person: true} # two people must agree on other rules and settings
+# four_eyes:                    # loosening either needs a second person
+#   cooling_off_hours: 24       # so long, a credential and its creator count as one person
+#   refuse_same_creator: true   # and so do two new credentials with the same creator
 # branding:
 #   name: Specimen Bank
 #   colour: "#14507a"           # behind white text

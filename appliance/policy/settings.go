@@ -68,6 +68,13 @@ type Settings struct {
 	Changes  struct {
 		Second bool `json:"second_person"` // must agree to other rules and settings
 	} `json:"changes"`
+	// FourEyes tightens the check of who counts as a second person.
+	FourEyes struct {
+		// CoolingOffHours is how long a credential stays tied to whoever created or reset it; 0: a day.
+		CoolingOffHours int `json:"cooling_off_hours"`
+		// RefuseSameCreator refuses two new credentials with one creator, instead of raising an alarm.
+		RefuseSameCreator bool `json:"refuse_same_creator"`
+	} `json:"four_eyes"`
 	Branding Branding `json:"branding"`
 }
 
@@ -143,6 +150,9 @@ func (s *Settings) check(d *draft.Draft, models *pack.Calibration, around *Aroun
 	s.checkDocuments(d)
 	s.checkReview(d)
 	s.checkScreening(d)
+	if h := s.FourEyes.CoolingOffHours; h != 0 && (h < state.MinCoolingOffHours || h > state.MaxCoolingOffHours) {
+		d.Wrong("four_eyes/cooling_off_hours", "cooling_off_hours must be %d to %d", state.MinCoolingOffHours, state.MaxCoolingOffHours)
+	}
 	if around != nil {
 		s.checkLists(d, around.Lists)
 		s.checkWebhooks(d, around.Address)

@@ -7,7 +7,6 @@ package retain
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"gatehouse/appliance/access"
@@ -68,11 +67,7 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, p *command.Perio
 
 // Approve what somebody else has proposed: these periods and no others.
 func (s *Service) Approve(ctx context.Context, c access.Caller, p *command.Periods, idem *act.Idempotency) (*command.Retention, error) {
-	r, err := s.change(ctx, c, audit.ConfigApprove, &command.SetRetention{Periods: p, Approve: true}, idem)
-	if errors.Is(err, problem.New(problem.SecondPerson, "")) {
-		err = problem.New(problem.SecondPerson, "you have proposed these periods yourself").To("have another person approve them")
-	}
-	return r, err
+	return s.change(ctx, c, audit.ConfigApprove, &command.SetRetention{Periods: p, Approve: true}, idem)
 }
 
 // Withdraw what was proposed, also if it was approved, until it is in force.
@@ -83,12 +78,20 @@ func (s *Service) Withdraw(ctx context.Context, c access.Caller, idem *act.Idemp
 func (s *Service) change(ctx context.Context, c access.Caller, what audit.Action, p *command.SetRetention, idem *act.Idempotency) (*command.Retention, error) {
 	e := act.Event(c, what, "retention", c.Tenant)
 	if p.Periods != nil {
+		if c.Test == state.Load {
+			return nil, problem.New(problem.Forbidden, "a load-test tenant cannot have retention periods: its sessions are deleted automatically").
+				To("set the periods in a real tenant, or try them in a tenant for specimens")
+		}
 		if err := checked(p.Periods); err != nil {
 			return nil, err
 		}
 		e.Facts = state.PeriodFacts(p.Periods)
 	}
-	if _, err := s.sessions.Propose(ctx, c, command.Type_SET_RETENTION, p, idem, e); err != nil {
+	a, err := s.sessions.Propose(ctx, c, command.Type_SET_RETENTION, p, idem, e)
+	if state.Refusal(a.GetRefusal()) == state.SamePerson {
+		return nil, problem.New(problem.SecondPerson, "you have proposed these periods yourself").To("have another person approve them")
+	}
+	if err != nil {
 		return nil, err
 	}
 	return s.Retention(ctx, c)

@@ -187,6 +187,7 @@ func (d *Delivery) describe(l *list.List, before *version) error {
 	if v.Sum, err = d.tenant.Index("list", hash.Sum(nil)); err != nil {
 		return err
 	}
+	v.Loss = loss(before.all(), l.Entries, d.s.Now())
 	for c := range compare(before.all(), l.Entries) {
 		switch {
 		case c.Before == nil:

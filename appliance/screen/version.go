@@ -20,6 +20,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
+// ErrUndoProposed is the cause of the problem that Undo returns after it recorded a proposal.
+var ErrUndoProposed = errors.New("the undo waits for a second person")
+
 // version of a list, with its entries.
 type version struct {
 	version *command.ListVersion
@@ -205,9 +208,22 @@ func (s *Service) Activate(ctx context.Context, c access.Caller, name, version s
 	return s.change(ctx, c, name, version, audit.ListActivate, command.Type_ACTIVATE_LIST, &command.ActivateList{List: name, Version: version}, idem)
 }
 
-// Undo the activation of the version in force.
+// Undo reactivates the version before the active one. If that needs four eyes, the first request
+// records a proposal and returns the problem SecondPerson.
 func (s *Service) Undo(ctx context.Context, c access.Caller, name, version string, idem *act.Idempotency) (*command.List, error) {
-	return s.change(ctx, c, name, version, audit.ListRollback, command.Type_UNDO_LIST, &command.UndoList{List: name, Version: version}, idem)
+	l, err := s.List(ctx, c, name)
+	if err != nil {
+		return nil, err
+	}
+	p := &command.UndoList{List: name, Version: version, Before: l.Before.GetId()}
+	if l.Active.GetId() == version && l.Active != nil && l.Before != nil {
+		// A damaged version is a reason to undo, so it must not prevent it. Without a loss, the
+		// state asks for four eyes.
+		if p.Loss, err = s.undoLoss(ctx, l); err != nil {
+			s.Log.Warn("cannot compare the versions of a list for an undo", "list", name, "error", err)
+		}
+	}
+	return s.change(ctx, c, name, version, audit.ListRollback, command.Type_UNDO_LIST, p, idem)
 }
 
 // Remove a list of which no version is in force. It gives what there was.
@@ -223,8 +239,13 @@ func (s *Service) Remove(ctx context.Context, c access.Caller, name string) (*co
 func (s *Service) change(ctx context.Context, c access.Caller, name, version string, action audit.Action, t command.Type, p proto.Message, idem *act.Idempotency) (*command.List, error) {
 	e := act.Event(c, action, "list", name)
 	e.Facts = map[string]string{"version": version}
-	if _, err := s.Propose(ctx, c, t, p, idem, e); err != nil {
+	a, err := s.Propose(ctx, c, t, p, idem, e)
+	if err != nil {
 		return nil, err
+	}
+	if a.Id == state.UndoProposed {
+		return nil, problem.New(problem.SecondPerson, "the undo is recorded as a proposal and needs four eyes: the list would lose more than a tenth of its entries or names since two people last approved it, or a version cannot be read").
+			To("ask a colleague to send the same request within 24 hours").Because(ErrUndoProposed)
 	}
 	return s.list(c.Tenant, name)
 }

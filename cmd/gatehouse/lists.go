@@ -68,10 +68,10 @@ Example:
 		{
 			name: "lists status", online: true, summary: "show the screening lists, and how old they are",
 			manual: `
-Prints each list with the version in force and the one that waits. A list is stale if 48
-hours have passed since its latest version was imported, and too old after 14 days: names
-then count as not compared. Import the publisher's latest files every day, also if nothing
-has changed. Your own lists do not get old.
+Prints each list with its active version, the one that waits, and an undo that waits for a
+second person. A list is stale if 48 hours have passed since its latest version was imported,
+and too old after 14 days: names then count as not compared. Import the publisher's latest
+files every day, also if nothing has changed. Your own lists do not get old.
 
 Exit codes: 0 all are up to date; 1 one is stale or too old.
 
@@ -123,8 +123,9 @@ Example:
 Puts the version into force that waits. Name the version that you have seen, as 'lists
 import' printed it, if others import lists, too.
 
-If the list would lose more than a tenth of its entries or names, or go back to an earlier day,
-another person than its importer must activate it.
+A second person must activate it if the list would go back to an earlier day, or lose more
+than a tenth of its entries or names. Losses add up until two people approve a version, and
+include entries that are renamed or expire sooner.
 
 Example:
   gatehouse lists activate ofac-sdn`,
@@ -133,9 +134,12 @@ Example:
 		{
 			name: "lists undo", args: "LIST [VERSION]", online: true, summary: "go back to the version before",
 			manual: `
-Takes the version in force back: the one before it counts again, or none if there was
-none. If more than a tenth of the entries would be lost, another person than who has
-activated the version must do it. Repeat the command to undo it.
+Reactivates the previous version, or deactivates the list if there is none. Repeat the
+command to reverse it.
+
+If the list would lose more than a tenth of its entries or names, the command only records
+a proposal, and fails with the problem second-person. 'lists status' shows the proposal. It
+takes effect when a second person runs the same command within 24 hours.
 
 Example:
   gatehouse lists undo ofac-sdn`,
@@ -246,6 +250,9 @@ func describeList(l *api.ScreeningList) string {
 		}
 	}
 	line(&w, "in force", in)
+	if u := l.Undo; u != nil && l.Active != nil {
+		line(&w, "undo", "proposed "+clock(u.ProposedAt)+" by "+u.ProposedBy+"; another person confirms it with: gatehouse lists undo "+l.Name+" "+l.Active.Id)
+	}
 	if r := l.Repeat; r != nil {
 		text := fmt.Sprintf("%d compared again since %s, hits: %d, withdrawn: %d", r.Compared, clock(r.StartedAt), r.Hits, r.Withdrawn)
 		if r.FinishedAt == nil {

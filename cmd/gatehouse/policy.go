@@ -110,6 +110,7 @@ func activate(kind string) command {
 		manual: `
 Checks the file and makes it the ` + kind + ` for every decision from now on. If the settings
 require a second person, it waits until somebody else approves it ('` + kind + ` approve').
+So do settings that loosen four_eyes or leave out an active screening list.
 With --version, an earlier version counts again instead.
 
 Example:
@@ -160,8 +161,9 @@ func settle(kind, verb string, approve bool) command {
 	c := command{
 		name: kind + " " + verb, args: "CHANGE", online: true, summary: verb + " a change that waits for a second person",
 		manual: `
-CHANGE is the number printed by '` + kind + ` show'. Only another person than the one who has
-proposed the change can approve it, with a credential that is older than the change.
+CHANGE is the number printed by '` + kind + ` show'. The approver must not be the author, and
+needs a credential that is older than the change. Neither of the two may have created or
+reset the other's credential within the last day.
 
 Example:
   gatehouse ` + kind + ` ` + verb + ` 88121`,

@@ -59,6 +59,9 @@ Example:
 Takes the same periods as 'retention set', so that you approve no others than you mean.
 They take effect a day later. Until then, 'retention withdraw' stops them.
 
+You need a credential that is older than the proposal. Neither you nor the proposer may have
+created or reset the other's credential within the last day.
+
 Example:
   gatehouse retention approve --pictures 5y --templates 2y --results 5y`,
 			flags: func(fs *flag.FlagSet) func(context.Context, *call, []string) error {

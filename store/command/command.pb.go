@@ -3902,6 +3902,8 @@ type UndoList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          string                 `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
 	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // that is in force
+	Loss          *ListLoss              `protobuf:"bytes,3,opt,name=loss,proto3" json:"loss,omitempty"`       // of going back; absent: unknown, which needs four eyes
+	Before        string                 `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"`   // the version that loss was computed for
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3946,6 +3948,20 @@ func (x *UndoList) GetList() string {
 func (x *UndoList) GetVersion() string {
 	if x != nil {
 		return x.Version
+	}
+	return ""
+}
+
+func (x *UndoList) GetLoss() *ListLoss {
+	if x != nil {
+		return x.Loss
+	}
+	return nil
+}
+
+func (x *UndoList) GetBefore() string {
+	if x != nil {
+		return x.Before
 	}
 	return ""
 }
@@ -4687,8 +4703,9 @@ type Tenant struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // wrapped
 	CreatedNs     int64                  `protobuf:"varint,4,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
-	Test          string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                  // specimens, load; empty: of real customers
-	KeyNs         int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"` // when it got its key; 0: created_ns
+	Test          string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                            // specimens, load; empty: of real customers
+	KeyNs         int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                           // when it got its key; 0: created_ns
+	SameCreatorNs int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"` // time of the last four-eyes approval by two new credentials with one creator; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4765,6 +4782,13 @@ func (x *Tenant) GetKeyNs() int64 {
 	return 0
 }
 
+func (x *Tenant) GetSameCreatorNs() int64 {
+	if x != nil {
+		return x.SameCreatorNs
+	}
+	return 0
+}
+
 type Client struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -4775,6 +4799,7 @@ type Client struct {
 	Certificate   []byte                 `protobuf:"bytes,6,opt,name=certificate,proto3" json:"certificate,omitempty"` // SHA-256 of the certificate's public key
 	CreatedNs     int64                  `protobuf:"varint,7,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	RevokedNs     int64                  `protobuf:"varint,8,opt,name=revoked_ns,json=revokedNs,proto3" json:"revoked_ns,omitempty"`
+	Issuer        *Issuer                `protobuf:"bytes,9,opt,name=issuer,proto3" json:"issuer,omitempty"` // who created it; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4865,6 +4890,66 @@ func (x *Client) GetRevokedNs() int64 {
 	return 0
 }
 
+func (x *Client) GetIssuer() *Issuer {
+	if x != nil {
+		return x.Issuer
+	}
+	return nil
+}
+
+// Issuer records that a client or user created or reset a credential, and so may know its secret.
+type Issuer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	AtNs          int64                  `protobuf:"varint,2,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Issuer) Reset() {
+	*x = Issuer{}
+	mi := &file_command_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Issuer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Issuer) ProtoMessage() {}
+
+func (x *Issuer) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
+func (*Issuer) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *Issuer) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Issuer) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
 type Subject struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Id        string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -4888,7 +4973,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4900,7 +4985,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4913,7 +4998,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *Subject) GetId() string {
@@ -5033,7 +5118,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5045,7 +5130,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5058,7 +5143,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -5129,7 +5214,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5141,7 +5226,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5154,7 +5239,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *Shards) GetTenant() string {
@@ -5189,7 +5274,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5201,7 +5286,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5214,7 +5299,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *Wiped) GetNode() string {
@@ -5242,7 +5327,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5254,7 +5339,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5267,7 +5352,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -5324,7 +5409,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5336,7 +5421,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5349,7 +5434,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Session) GetId() string {
@@ -5547,7 +5632,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5559,7 +5644,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5572,7 +5657,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *Evidence) GetId() string {
@@ -5671,7 +5756,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5683,7 +5768,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5696,7 +5781,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Result) GetSession() string {
@@ -5741,7 +5826,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5753,7 +5838,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5766,7 +5851,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *Template) GetSession() string {
@@ -5825,7 +5910,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5837,7 +5922,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5850,7 +5935,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Enrolment) GetList() string {
@@ -5904,7 +5989,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5916,7 +6001,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5929,7 +6014,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Blocked) GetId() string {
@@ -5995,7 +6080,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6007,7 +6092,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6020,7 +6105,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -6082,7 +6167,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6094,7 +6179,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6107,7 +6192,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -6164,7 +6249,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6176,7 +6261,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6189,7 +6274,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -6228,7 +6313,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6240,7 +6325,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6253,7 +6338,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -6303,7 +6388,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6315,7 +6400,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6328,7 +6413,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -6358,7 +6443,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6370,7 +6455,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6383,7 +6468,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Invitation) GetId() string {
@@ -6434,7 +6519,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6446,7 +6531,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6459,7 +6544,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Member) GetId() string {
@@ -6560,7 +6645,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6572,7 +6657,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6585,7 +6670,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Webhook) GetId() string {
@@ -6674,7 +6759,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6686,7 +6771,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6699,7 +6784,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -6719,7 +6804,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6731,7 +6816,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6744,7 +6829,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -6782,7 +6867,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6794,7 +6879,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6807,7 +6892,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Notice) GetId() string {
@@ -6901,7 +6986,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6913,7 +6998,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6926,7 +7011,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Backlog) GetNext() uint64 {
@@ -6978,7 +7063,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6990,7 +7075,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7003,7 +7088,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -7058,7 +7143,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7070,7 +7155,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7083,7 +7168,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Case) GetTenant() string {
@@ -7204,7 +7289,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7216,7 +7301,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7229,7 +7314,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Step) GetAction() string {
@@ -7313,7 +7398,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7325,7 +7410,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7338,7 +7423,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -7371,13 +7456,14 @@ type User struct {
 	CreatedNs     int64                  `protobuf:"varint,11,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	DisabledNs    int64                  `protobuf:"varint,12,opt,name=disabled_ns,json=disabledNs,proto3" json:"disabled_ns,omitempty"`
 	Revision      uint64                 `protobuf:"varint,13,opt,name=revision,proto3" json:"revision,omitempty"` // the entry that saved it; set by the state
+	Issuers       []*Issuer              `protobuf:"bytes,14,rep,name=issuers,proto3" json:"issuers,omitempty"`    // who invited or reset the user, the latest last; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7389,7 +7475,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7402,7 +7488,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *User) GetId() string {
@@ -7496,6 +7582,13 @@ func (x *User) GetRevision() uint64 {
 	return 0
 }
 
+func (x *User) GetIssuers() []*Issuer {
+	if x != nil {
+		return x.Issuers
+	}
+	return nil
+}
+
 // Login is a browser in which a user is signed in.
 type Login struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -7510,7 +7603,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7522,7 +7615,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7535,7 +7628,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Login) GetAuthn() string {
@@ -7592,7 +7685,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7604,7 +7697,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7617,7 +7710,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Provider) GetTenant() string {
@@ -7701,7 +7794,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7713,7 +7806,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7726,7 +7819,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Group) GetName() string {
@@ -7753,7 +7846,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7765,7 +7858,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7778,7 +7871,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -7803,7 +7896,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7815,7 +7908,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7828,7 +7921,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Backup) GetTarget() string {
@@ -7885,7 +7978,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7897,7 +7990,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7910,7 +8003,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -7947,7 +8040,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7959,7 +8052,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7972,7 +8065,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -8012,7 +8105,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8024,7 +8117,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8037,7 +8130,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -8098,7 +8191,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8110,7 +8203,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8123,7 +8216,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -8142,7 +8235,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8154,7 +8247,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8167,7 +8260,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -8193,7 +8286,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8205,7 +8298,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8218,7 +8311,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Hold) GetTenant() string {
@@ -8281,7 +8374,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8293,7 +8386,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8306,7 +8399,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -8341,16 +8434,18 @@ type Policy struct {
 	By     *Actor                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
 	AtNs   int64                  `protobuf:"varint,7,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
 	// Of settings, while they count:
-	Second        bool      `protobuf:"varint,8,opt,name=second,proto3" json:"second,omitempty"`     // two people must agree on each change
-	Without       []string  `protobuf:"bytes,9,rep,name=without,proto3" json:"without,omitempty"`    // the bank's own screening lists with which nobody is compared
-	Webhooks      *Webhooks `protobuf:"bytes,10,opt,name=webhooks,proto3" json:"webhooks,omitempty"` // the tenant's, each with a secret in case that it has none of that address; absent: as they are
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Second            bool      `protobuf:"varint,8,opt,name=second,proto3" json:"second,omitempty"`                                                   // two people must agree on each change
+	Without           []string  `protobuf:"bytes,9,rep,name=without,proto3" json:"without,omitempty"`                                                  // the bank's own screening lists with which nobody is compared
+	Webhooks          *Webhooks `protobuf:"bytes,10,opt,name=webhooks,proto3" json:"webhooks,omitempty"`                                               // the tenant's, each with a secret in case that it has none of that address; absent: as they are
+	CoolingOffHours   uint32    `protobuf:"varint,11,opt,name=cooling_off_hours,json=coolingOffHours,proto3" json:"cooling_off_hours,omitempty"`       // how long a credential stays tied to its issuer; 0: the default
+	RefuseSameCreator bool      `protobuf:"varint,12,opt,name=refuse_same_creator,json=refuseSameCreator,proto3" json:"refuse_same_creator,omitempty"` // two new credentials with one creator do not count as two people
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8362,7 +8457,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8375,7 +8470,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Policy) GetTenant() string {
@@ -8448,6 +8543,20 @@ func (x *Policy) GetWebhooks() *Webhooks {
 	return nil
 }
 
+func (x *Policy) GetCoolingOffHours() uint32 {
+	if x != nil {
+		return x.CoolingOffHours
+	}
+	return 0
+}
+
+func (x *Policy) GetRefuseSameCreator() bool {
+	if x != nil {
+		return x.RefuseSameCreator
+	}
+	return false
+}
+
 // Standing says which version of a tenant's rules or settings counts.
 type Standing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8465,7 +8574,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8477,7 +8586,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8490,7 +8599,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -8563,7 +8672,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8575,7 +8684,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8588,7 +8697,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -8640,7 +8749,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8652,7 +8761,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8665,7 +8774,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Quota) GetTenant() string {
@@ -8716,7 +8825,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8728,7 +8837,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8741,7 +8850,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -8782,13 +8891,15 @@ type List struct {
 	Before        *ListVersion           `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`    // that was in force before
 	Repeat        *Repeat                `protobuf:"bytes,6,opt,name=repeat,proto3" json:"repeat,omitempty"`    // of the screening, for the version in force
 	Without       bool                   `protobuf:"varint,7,opt,name=without,proto3" json:"without,omitempty"` // the settings leave it out
+	Lost          *ListLoss              `protobuf:"bytes,8,opt,name=lost,proto3" json:"lost,omitempty"`        // summed over all changes since the last four-eyes approval
+	Undo          *Proposal              `protobuf:"bytes,9,opt,name=undo,proto3" json:"undo,omitempty"`        // an undo that waits for four-eyes approval; only by and at_ns are set
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8800,7 +8911,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8813,7 +8924,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *List) GetTenant() string {
@@ -8865,6 +8976,73 @@ func (x *List) GetWithout() bool {
 	return false
 }
 
+func (x *List) GetLost() *ListLoss {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+func (x *List) GetUndo() *Proposal {
+	if x != nil {
+		return x.Undo
+	}
+	return nil
+}
+
+// ListLoss counts the entries that a change removes or makes harder to find.
+type ListLoss struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Entries       uint64                 `protobuf:"varint,1,opt,name=entries,proto3" json:"entries,omitempty"`
+	Of            uint64                 `protobuf:"varint,2,opt,name=of,proto3" json:"of,omitempty"` // unexpired entries before the change
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListLoss) Reset() {
+	*x = ListLoss{}
+	mi := &file_command_proto_msgTypes[121]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListLoss) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListLoss) ProtoMessage() {}
+
+func (x *ListLoss) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[121]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
+func (*ListLoss) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{121}
+}
+
+func (x *ListLoss) GetEntries() uint64 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *ListLoss) GetOf() uint64 {
+	if x != nil {
+		return x.Of
+	}
+	return 0
+}
+
 // Repeat of the screening of everybody on file. It begins when a version comes into force.
 type Repeat struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -8882,7 +9060,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8894,7 +9072,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8907,7 +9085,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -8982,7 +9160,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8994,7 +9172,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9007,7 +9185,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Raised) GetSession() string {
@@ -9069,7 +9247,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9081,7 +9259,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9094,7 +9272,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -9114,24 +9292,25 @@ type ListVersion struct {
 	Entries     uint64                 `protobuf:"varint,6,opt,name=entries,proto3" json:"entries,omitempty"`
 	Names       uint64                 `protobuf:"varint,7,opt,name=names,proto3" json:"names,omitempty"`
 	// Entries, against what was in force when it was imported.
-	Added         uint64 `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`
-	Changed       uint64 `protobuf:"varint,9,opt,name=changed,proto3" json:"changed,omitempty"`
-	Removed       uint64 `protobuf:"varint,10,opt,name=removed,proto3" json:"removed,omitempty"`
-	Second        bool   `protobuf:"varint,11,opt,name=second,proto3" json:"second,omitempty"`                          // another person than who has imported it must activate it; set by the state
-	ImportedBy    *Actor `protobuf:"bytes,12,opt,name=imported_by,json=importedBy,proto3" json:"imported_by,omitempty"` // this and what follows is set by the state
-	ImportedNs    int64  `protobuf:"varint,13,opt,name=imported_ns,json=importedNs,proto3" json:"imported_ns,omitempty"`
-	ActivatedBy   *Actor `protobuf:"bytes,14,opt,name=activated_by,json=activatedBy,proto3" json:"activated_by,omitempty"`
-	ActivatedNs   int64  `protobuf:"varint,15,opt,name=activated_ns,json=activatedNs,proto3" json:"activated_ns,omitempty"`
-	CheckedNs     int64  `protobuf:"varint,16,opt,name=checked_ns,json=checkedNs,proto3" json:"checked_ns,omitempty"` // when the publisher's latest was imported last, and had the same entries
-	Subject       string `protobuf:"bytes,17,opt,name=subject,proto3" json:"subject,omitempty"`                       // its own: nobody else's erasure ends it
-	Unread        uint64 `protobuf:"varint,18,opt,name=unread,proto3" json:"unread,omitempty"`                        // dates that could not be read
+	Added         uint64    `protobuf:"varint,8,opt,name=added,proto3" json:"added,omitempty"`
+	Changed       uint64    `protobuf:"varint,9,opt,name=changed,proto3" json:"changed,omitempty"`
+	Removed       uint64    `protobuf:"varint,10,opt,name=removed,proto3" json:"removed,omitempty"`
+	Second        bool      `protobuf:"varint,11,opt,name=second,proto3" json:"second,omitempty"`                          // another person than who has imported it must activate it; set by the state
+	ImportedBy    *Actor    `protobuf:"bytes,12,opt,name=imported_by,json=importedBy,proto3" json:"imported_by,omitempty"` // this and what follows is set by the state
+	ImportedNs    int64     `protobuf:"varint,13,opt,name=imported_ns,json=importedNs,proto3" json:"imported_ns,omitempty"`
+	ActivatedBy   *Actor    `protobuf:"bytes,14,opt,name=activated_by,json=activatedBy,proto3" json:"activated_by,omitempty"`
+	ActivatedNs   int64     `protobuf:"varint,15,opt,name=activated_ns,json=activatedNs,proto3" json:"activated_ns,omitempty"`
+	CheckedNs     int64     `protobuf:"varint,16,opt,name=checked_ns,json=checkedNs,proto3" json:"checked_ns,omitempty"` // when the publisher's latest was imported last, and had the same entries
+	Subject       string    `protobuf:"bytes,17,opt,name=subject,proto3" json:"subject,omitempty"`                       // its own: nobody else's erasure ends it
+	Unread        uint64    `protobuf:"varint,18,opt,name=unread,proto3" json:"unread,omitempty"`                        // dates that could not be read
+	Loss          *ListLoss `protobuf:"bytes,19,opt,name=loss,proto3" json:"loss,omitempty"`                             // against what was in force when it was imported; absent: removed is used
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9143,7 +9322,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9156,7 +9335,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ListVersion) GetId() string {
@@ -9285,6 +9464,13 @@ func (x *ListVersion) GetUnread() uint64 {
 	return 0
 }
 
+func (x *ListVersion) GetLoss() *ListLoss {
+	if x != nil {
+		return x.Loss
+	}
+	return nil
+}
+
 type ListFile struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -9297,7 +9483,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9309,7 +9495,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9322,7 +9508,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ListFile) GetName() string {
@@ -9366,7 +9552,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9378,7 +9564,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9391,7 +9577,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -9752,10 +9938,12 @@ const file_command_proto_rawDesc = "" +
 	"\aagainst\x18\x04 \x01(\tR\aagainst\"<\n" +
 	"\fActivateList\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\tR\aversion\"8\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\"\x81\x01\n" +
 	"\bUndoList\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\tR\aversion\" \n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\x12/\n" +
+	"\x04loss\x18\x03 \x01(\v2\x1b.gatehouse.command.ListLossR\x04loss\x12\x16\n" +
+	"\x06before\x18\x04 \x01(\tR\x06before\" \n" +
 	"\n" +
 	"RemoveList\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\"\x8a\x01\n" +
@@ -9807,7 +9995,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\x88\x01\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xb0\x01\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -9815,7 +10003,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"created_ns\x18\x04 \x01(\x03R\tcreatedNs\x12\x12\n" +
 	"\x04test\x18\x05 \x01(\tR\x04test\x12\x15\n" +
-	"\x06key_ns\x18= \x01(\x03R\x05keyNs\"\xcc\x01\n" +
+	"\x06key_ns\x18= \x01(\x03R\x05keyNs\x12&\n" +
+	"\x0fsame_creator_ns\x18> \x01(\x03R\rsameCreatorNs\"\xff\x01\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -9826,7 +10015,11 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"created_ns\x18\a \x01(\x03R\tcreatedNs\x12\x1d\n" +
 	"\n" +
-	"revoked_ns\x18\b \x01(\x03R\trevokedNs\"\x87\x03\n" +
+	"revoked_ns\x18\b \x01(\x03R\trevokedNs\x121\n" +
+	"\x06issuer\x18\t \x01(\v2\x19.gatehouse.command.IssuerR\x06issuer\"-\n" +
+	"\x06Issuer\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\x87\x03\n" +
 	"\aSubject\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
@@ -10064,7 +10257,7 @@ const file_command_proto_rawDesc = "" +
 	" \x01(\fR\bopenings\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
-	"\x04late\x18\x02 \x01(\x04R\x04late\"\xd9\x02\n" +
+	"\x04late\x18\x02 \x01(\x04R\x04late\"\x8e\x03\n" +
 	"\x04User\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x14\n" +
@@ -10082,7 +10275,8 @@ const file_command_proto_rawDesc = "" +
 	"created_ns\x18\v \x01(\x03R\tcreatedNs\x12\x1f\n" +
 	"\vdisabled_ns\x18\f \x01(\x03R\n" +
 	"disabledNs\x12\x1a\n" +
-	"\brevision\x18\r \x01(\x04R\brevision\"\x89\x01\n" +
+	"\brevision\x18\r \x01(\x04R\brevision\x123\n" +
+	"\aissuers\x18\x0e \x03(\v2\x19.gatehouse.command.IssuerR\aissuers\"\x89\x01\n" +
 	"\x05Login\x12\x14\n" +
 	"\x05authn\x18\x01 \x01(\tR\x05authn\x12\x1d\n" +
 	"\n" +
@@ -10152,7 +10346,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xa0\x02\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xfc\x02\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -10164,7 +10358,9 @@ const file_command_proto_rawDesc = "" +
 	"\x06second\x18\b \x01(\bR\x06second\x12\x18\n" +
 	"\awithout\x18\t \x03(\tR\awithout\x127\n" +
 	"\bwebhooks\x18\n" +
-	" \x01(\v2\x1b.gatehouse.command.WebhooksR\bwebhooks\"\xa0\x02\n" +
+	" \x01(\v2\x1b.gatehouse.command.WebhooksR\bwebhooks\x12*\n" +
+	"\x11cooling_off_hours\x18\v \x01(\rR\x0fcoolingOffHours\x12.\n" +
+	"\x13refuse_same_creator\x18\f \x01(\bR\x11refuseSameCreator\"\xa0\x02\n" +
 	"\bStanding\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06newest\x18\x02 \x01(\x04R\x06newest\x12\x16\n" +
@@ -10191,7 +10387,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05bytes\x18\x01 \x01(\x04R\x05bytes\x12\x1b\n" +
 	"\tminute_ns\x18\x02 \x01(\x03R\bminuteNs\x12\x1c\n" +
 	"\tsubmitted\x18\x03 \x01(\x04R\tsubmitted\x12\x18\n" +
-	"\aearlier\x18\x04 \x01(\x04R\aearlier\"\xa9\x02\n" +
+	"\aearlier\x18\x04 \x01(\x04R\aearlier\"\x8b\x03\n" +
 	"\x04List\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x128\n" +
@@ -10199,7 +10395,12 @@ const file_command_proto_rawDesc = "" +
 	"\x06active\x18\x04 \x01(\v2\x1e.gatehouse.command.ListVersionR\x06active\x126\n" +
 	"\x06before\x18\x05 \x01(\v2\x1e.gatehouse.command.ListVersionR\x06before\x121\n" +
 	"\x06repeat\x18\x06 \x01(\v2\x19.gatehouse.command.RepeatR\x06repeat\x12\x18\n" +
-	"\awithout\x18\a \x01(\bR\awithout\"\xe4\x01\n" +
+	"\awithout\x18\a \x01(\bR\awithout\x12/\n" +
+	"\x04lost\x18\b \x01(\v2\x1b.gatehouse.command.ListLossR\x04lost\x12/\n" +
+	"\x04undo\x18\t \x01(\v2\x1b.gatehouse.command.ProposalR\x04undo\"4\n" +
+	"\bListLoss\x12\x18\n" +
+	"\aentries\x18\x01 \x01(\x04R\aentries\x12\x0e\n" +
+	"\x02of\x18\x02 \x01(\x04R\x02of\"\xe4\x01\n" +
 	"\x06Repeat\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\tR\aversion\x12\x18\n" +
 	"\aagainst\x18\x02 \x01(\tR\aagainst\x12\x14\n" +
@@ -10220,7 +10421,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x12\x1a\n" +
 	"\bapproved\x18\a \x01(\bR\bapproved\"\"\n" +
 	"\bIdentity\x12\x16\n" +
-	"\x06sealed\x18\x01 \x01(\fR\x06sealed\"\xbc\x04\n" +
+	"\x06sealed\x18\x01 \x01(\fR\x06sealed\"\xed\x04\n" +
 	"\vListVersion\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06format\x18\x02 \x01(\tR\x06format\x121\n" +
@@ -10243,7 +10444,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"checked_ns\x18\x10 \x01(\x03R\tcheckedNs\x12\x18\n" +
 	"\asubject\x18\x11 \x01(\tR\asubject\x12\x16\n" +
-	"\x06unread\x18\x12 \x01(\x04R\x06unread\"^\n" +
+	"\x06unread\x18\x12 \x01(\x04R\x06unread\x12/\n" +
+	"\x04loss\x18\x13 \x01(\v2\x1b.gatehouse.command.ListLossR\x04loss\"^\n" +
 	"\bListFile\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04blob\x18\x02 \x01(\tR\x04blob\x12\x16\n" +
@@ -10358,7 +10560,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 130)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 132)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -10435,158 +10637,166 @@ var file_command_proto_goTypes = []any{
 	(*Answer)(nil),                        // 72: gatehouse.command.Answer
 	(*Tenant)(nil),                        // 73: gatehouse.command.Tenant
 	(*Client)(nil),                        // 74: gatehouse.command.Client
-	(*Subject)(nil),                       // 75: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 76: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 77: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 78: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 79: gatehouse.command.Consent
-	(*Session)(nil),                       // 80: gatehouse.command.Session
-	(*Evidence)(nil),                      // 81: gatehouse.command.Evidence
-	(*Result)(nil),                        // 82: gatehouse.command.Result
-	(*Template)(nil),                      // 83: gatehouse.command.Template
-	(*Enrolment)(nil),                     // 84: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 85: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 86: gatehouse.command.Replay
-	(*Head)(nil),                          // 87: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 88: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 89: gatehouse.command.Authority
-	(*Ring)(nil),                          // 90: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 91: gatehouse.command.Invitation
-	(*Member)(nil),                        // 92: gatehouse.command.Member
-	(*Webhook)(nil),                       // 93: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 94: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 95: gatehouse.command.Secret
-	(*Notice)(nil),                        // 96: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 97: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 98: gatehouse.command.Triage
-	(*Case)(nil),                          // 99: gatehouse.command.Case
-	(*Step)(nil),                          // 100: gatehouse.command.Step
-	(*Desk)(nil),                          // 101: gatehouse.command.Desk
-	(*User)(nil),                          // 102: gatehouse.command.User
-	(*Login)(nil),                         // 103: gatehouse.command.Login
-	(*Provider)(nil),                      // 104: gatehouse.command.Provider
-	(*Group)(nil),                         // 105: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 106: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 107: gatehouse.command.Backup
-	(*Periods)(nil),                       // 108: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 109: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 110: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 111: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 112: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 113: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 114: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 115: gatehouse.command.Policy
-	(*Standing)(nil),                      // 116: gatehouse.command.Standing
-	(*Proposal)(nil),                      // 117: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 118: gatehouse.command.Quota
-	(*Usage)(nil),                         // 119: gatehouse.command.Usage
-	(*List)(nil),                          // 120: gatehouse.command.List
-	(*Repeat)(nil),                        // 121: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 122: gatehouse.command.Raised
-	(*Identity)(nil),                      // 123: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 124: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 125: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 126: gatehouse.command.Judgement
-	nil,                                   // 127: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 128: gatehouse.command.Event.FactsEntry
-	nil,                                   // 129: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 130: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 131: google.protobuf.EnumValueOptions
+	(*Issuer)(nil),                        // 75: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 76: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 77: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 78: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 79: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 80: gatehouse.command.Consent
+	(*Session)(nil),                       // 81: gatehouse.command.Session
+	(*Evidence)(nil),                      // 82: gatehouse.command.Evidence
+	(*Result)(nil),                        // 83: gatehouse.command.Result
+	(*Template)(nil),                      // 84: gatehouse.command.Template
+	(*Enrolment)(nil),                     // 85: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 86: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 87: gatehouse.command.Replay
+	(*Head)(nil),                          // 88: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 89: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 90: gatehouse.command.Authority
+	(*Ring)(nil),                          // 91: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 92: gatehouse.command.Invitation
+	(*Member)(nil),                        // 93: gatehouse.command.Member
+	(*Webhook)(nil),                       // 94: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 95: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 96: gatehouse.command.Secret
+	(*Notice)(nil),                        // 97: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 98: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 99: gatehouse.command.Triage
+	(*Case)(nil),                          // 100: gatehouse.command.Case
+	(*Step)(nil),                          // 101: gatehouse.command.Step
+	(*Desk)(nil),                          // 102: gatehouse.command.Desk
+	(*User)(nil),                          // 103: gatehouse.command.User
+	(*Login)(nil),                         // 104: gatehouse.command.Login
+	(*Provider)(nil),                      // 105: gatehouse.command.Provider
+	(*Group)(nil),                         // 106: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 107: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 108: gatehouse.command.Backup
+	(*Periods)(nil),                       // 109: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 110: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 111: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 112: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 113: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 114: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 115: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 116: gatehouse.command.Policy
+	(*Standing)(nil),                      // 117: gatehouse.command.Standing
+	(*Proposal)(nil),                      // 118: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 119: gatehouse.command.Quota
+	(*Usage)(nil),                         // 120: gatehouse.command.Usage
+	(*List)(nil),                          // 121: gatehouse.command.List
+	(*ListLoss)(nil),                      // 122: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 123: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 124: gatehouse.command.Raised
+	(*Identity)(nil),                      // 125: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 126: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 127: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 128: gatehouse.command.Judgement
+	nil,                                   // 129: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 130: gatehouse.command.Event.FactsEntry
+	nil,                                   // 131: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 132: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 133: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	127, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	128, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	129, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	130, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	73,  // 6: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	74,  // 7: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
 	73,  // 8: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
 	74,  // 9: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
 	74,  // 10: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	80,  // 11: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	75,  // 12: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	81,  // 13: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	82,  // 14: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	83,  // 15: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	98,  // 16: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	81,  // 11: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	76,  // 12: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	82,  // 13: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	83,  // 14: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	84,  // 15: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	99,  // 16: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	15,  // 17: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	129, // 18: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	131, // 18: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	15,  // 19: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	15,  // 20: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	98,  // 21: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	130, // 22: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	85,  // 23: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	75,  // 24: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	83,  // 25: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	88,  // 26: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	89,  // 27: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	99,  // 21: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	132, // 22: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	86,  // 23: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	76,  // 24: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	84,  // 25: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	89,  // 26: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	90,  // 27: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	35,  // 28: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	90,  // 29: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	91,  // 30: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	92,  // 31: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	93,  // 32: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	91,  // 29: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	92,  // 30: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	93,  // 31: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	94,  // 32: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	47,  // 33: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	102, // 34: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	103, // 35: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	103, // 34: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	104, // 35: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	52,  // 36: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	104, // 37: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	115, // 38: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	118, // 39: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	124, // 40: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	75,  // 41: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	126, // 42: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	122, // 43: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	122, // 44: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	98,  // 45: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	76,  // 46: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	66,  // 47: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	71,  // 48: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	86,  // 49: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	77,  // 50: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	78,  // 51: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	79,  // 52: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	81,  // 53: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	0,   // 54: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	95,  // 55: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	93,  // 56: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	98,  // 57: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 58: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	100, // 59: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	81,  // 60: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	2,   // 61: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	105, // 62: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	107, // 63: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	108, // 64: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	108, // 65: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	108, // 66: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 67: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 68: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	113, // 69: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 70: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 71: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	94,  // 72: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	2,   // 73: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 74: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	117, // 75: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	2,   // 76: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	124, // 77: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	124, // 78: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	124, // 79: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	121, // 80: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	125, // 81: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 82: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 83: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	2,   // 84: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	131, // 85: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	131, // 86: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	131, // 87: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	88,  // [88:88] is the sub-list for method output_type
-	88,  // [88:88] is the sub-list for method input_type
-	88,  // [88:88] is the sub-list for extension type_name
-	85,  // [85:88] is the sub-list for extension extendee
-	0,   // [0:85] is the sub-list for field type_name
+	105, // 37: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	116, // 38: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	119, // 39: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	126, // 40: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	76,  // 41: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	122, // 42: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	128, // 43: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	124, // 44: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	124, // 45: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	99,  // 46: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	77,  // 47: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	66,  // 48: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	71,  // 49: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	87,  // 50: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	75,  // 51: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	78,  // 52: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	79,  // 53: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	80,  // 54: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	82,  // 55: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	0,   // 56: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	96,  // 57: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	94,  // 58: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	99,  // 59: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 60: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	101, // 61: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	82,  // 62: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	2,   // 63: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	75,  // 64: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	106, // 65: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	108, // 66: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	109, // 67: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	109, // 68: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	109, // 69: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 70: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 71: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	114, // 72: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 73: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 74: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	95,  // 75: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	2,   // 76: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 77: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	118, // 78: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	2,   // 79: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	126, // 80: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	126, // 81: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	126, // 82: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	123, // 83: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	122, // 84: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	118, // 85: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	127, // 86: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 87: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 88: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	122, // 89: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 90: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	133, // 91: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	133, // 92: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	133, // 93: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	94,  // [94:94] is the sub-list for method output_type
+	94,  // [94:94] is the sub-list for method input_type
+	94,  // [94:94] is the sub-list for extension type_name
+	91,  // [91:94] is the sub-list for extension extendee
+	0,   // [0:91] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -10601,7 +10811,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   130,
+			NumMessages:   132,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

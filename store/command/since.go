@@ -51,6 +51,20 @@ var since = map[any]uint32{
 	"Subject.erased_index":         4,
 	"Tenant.key_ns":                4,
 	"DecideCase.screened":          5,
+	"Client.issuer":                5,
+	"User.issuers":                 5,
+	"Issuer.id":                    5,
+	"Issuer.at_ns":                 5,
+	"Tenant.same_creator_ns":       5,
+	"Policy.cooling_off_hours":     5,
+	"Policy.refuse_same_creator":   5,
+	"List.lost":                    5,
+	"List.undo":                    5,
+	"ListLoss.entries":             5,
+	"ListLoss.of":                  5,
+	"ListVersion.loss":             5,
+	"UndoList.loss":                5,
+	"UndoList.before":              5,
 }
 
 // ErrNewer than the active version: a member may not know it.

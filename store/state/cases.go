@@ -129,7 +129,9 @@ func (a *apply) claimCase(p *command.ClaimCase) error {
 	return a.saveCase(c)
 }
 
-// claimable is the case that a claim names, or the most urgent one that nobody has.
+// claimable returns the case that a claim names, or the most urgent free one that the actor can
+// vote on. A reviewer who fails the four-eyes check may still claim a case by name, to escalate it
+// or request new pictures: otherwise a case would be stuck once all earlier reviewers have left.
 func (a *apply) claimable(p *command.ClaimCase) (*command.Case, error) {
 	if p.Session == "" {
 		return a.mostUrgent(p.Desks)
@@ -164,7 +166,14 @@ func (a *apply) mostUrgent(desks []string) (first *command.Case, err error) {
 				err = corrupt(queue, k, err)
 				return false
 			}
-			if a.claimed(c) || voted(c, a.Actor.Id) {
+			if a.claimed(c) {
+				return true
+			}
+			if _, err = a.fourEyes(SamePerson, voters(c)); err != nil {
+				if !errors.As(err, &refused{}) {
+					return false
+				}
+				err = nil // the actor could not vote on this case
 				return true
 			}
 			first, place = c, bytes.Clone(at)

@@ -25,6 +25,15 @@ func voted(c *command.Case, who string) bool {
 	return slices.ContainsFunc(Votes(c), func(s *command.Step) bool { return s.By.GetId() == who })
 }
 
+// voters returns the votes of c as proposals: each later voter must pass the four-eyes check
+// against all of them, including the one who breaks a tie.
+func voters(c *command.Case) (all []*command.Proposal) {
+	for _, s := range Votes(c) {
+		all = append(all, &command.Proposal{By: s.By, AtNs: s.AtNs})
+	}
+	return all
+}
+
 // decideCase counts a person's vote. Where two must agree, the first is secret until the
 // other is in: its leaf has commitments, and what opens them is withheld. If they do not
 // agree, compliance decides.
@@ -37,8 +46,8 @@ func (a *apply) decideCase(p *command.DecideCase) error {
 		return refuse(Malformed)
 	}
 	before, e := Votes(c), a.Events[0]
-	if voted(c, a.Actor.Id) {
-		return refuse(SamePerson)
+	if err := a.requireFourEyes(SamePerson, voters(c)...); err != nil {
+		return err
 	}
 	if p.Outcome == Approved {
 		if err := a.requireScreened(p.Screened); err != nil {

@@ -24,6 +24,7 @@ func (c *check) lists(tenant string) error {
 		}{
 			{string(key(l.Tenant, l.Name)) == string(k), "it is of another row"},
 			{len(versions(l)) > 0, "it has no version"},
+			{l.Undo == nil || l.Active != nil, "an undo is proposed, but no version is active"},
 		} {
 			if err := c.expect(e.ok, "list", where(lists, k), "%s", e.what); err != nil {
 				return err

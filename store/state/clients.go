@@ -117,6 +117,9 @@ func (a *apply) createClient(tenant string, c *command.Client) error {
 	if len(c.Certificate) > 0 {
 		a.put(credentials, key(byCertificate, string(c.Certificate)), k)
 	}
+	if by := a.issuer(); by != nil { // a restore has no actor, and keeps the recorded one
+		c.Issuer = by
+	}
 	a.answer.Id = c.Id
 	return a.store(clients, k, c)
 }

@@ -85,7 +85,10 @@ const (
 	ScreenAgain        Refusal = "screen_again" // a list has changed since the name was compared
 	ListChanged        Refusal = "list_changed" // since its proposer has read it
 	ListInForce        Refusal = "list_in_force"
-	SecondPerson       Refusal = "second_person" // another one must do it
+	SecondPerson       Refusal = "second_person"    // another one must do it
+	ApproverTooNew     Refusal = "approver_too_new" // the approver was created after the proposal
+	ApproverRelated    Refusal = "approver_related" // one of the two recently created or reset the other
+	SameCreator        Refusal = "same_creator"     // a third party recently created both, and the tenant refuses that
 	TooManyLists       Refusal = "too_many_lists"
 	KeyEnded           Refusal = "key_ended"     // of a new subject: its shard has another erasure key by now
 	OtherRenewal       Refusal = "other_renewal" // is under way, or none

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
 
@@ -18,7 +20,13 @@ const (
 	maxListFiles = 8
 	// maxListName bytes.
 	maxListName = 64
+	// undoProposalFor is how long a proposed undo can be confirmed. It lapses so that a forgotten
+	// proposal does not let one person undo the list months later.
+	undoProposalFor = 24 * time.Hour
 )
+
+// UndoProposed is the id in the answer to an UNDO_LIST that only recorded a proposal.
+const UndoProposed = "proposed"
 
 // listNamed says whether a list may be called so: the name stands in addresses and commands.
 func listNamed(name string) bool {
@@ -72,6 +80,9 @@ func (a *apply) importList(p *command.ImportList) error {
 		return a.saveList(l)
 	}
 	v.Second = loses(l.Active, v) || l.Active != nil && (v.Removed*10 > l.Active.Entries || v.PublishedNs > 0 && v.PublishedNs < l.Active.PublishedNs)
+	if a.knows(sinceFourEyes) && excessive(totalLoss(l, importLoss(l, v))) {
+		v.Second = true
+	}
 	v.Subject, u.List = u.Id, l.Name
 	l.Waiting = v
 	for _, f := range v.Files {
@@ -96,11 +107,7 @@ func (a *apply) listFor(name string) (*command.List, error) {
 	if n >= MaxLists {
 		return nil, refuse(TooManyLists)
 	}
-	s, err := a.standing(Settings)
-	if err != nil {
-		return nil, err
-	}
-	p, err := a.settings(s.Number)
+	p, err := a.activeSettings()
 	return &command.List{Tenant: a.Tenant, Name: name, Without: slices.Contains(p.GetWithout(), name)}, err
 }
 
@@ -110,6 +117,27 @@ func (a *apply) listFor(name string) (*command.List, error) {
 func loses(in, next *command.ListVersion) bool {
 	return in != nil && (next.GetEntries()*10 < in.Entries*9 || next.Names*10 < in.Names*9 || ownList(next) && !ownList(in))
 }
+
+// importLoss returns what activating v would cost l. A version that was imported before
+// sinceFourEyes has only its count of removed entries.
+func importLoss(l *command.List, v *command.ListVersion) *command.ListLoss {
+	if v.Loss != nil {
+		return v.Loss
+	}
+	return &command.ListLoss{Entries: v.Removed, Of: l.Active.GetEntries()}
+}
+
+// totalLoss adds a change to what l has lost since its last four-eyes approval. The base never
+// grows, so padding a list with invented entries buys no larger cut; it shrinks as entries expire.
+func totalLoss(l *command.List, change *command.ListLoss) *command.ListLoss {
+	if l.Lost.GetOf() == 0 {
+		return change
+	}
+	return &command.ListLoss{Entries: l.Lost.Entries + change.Entries, Of: min(l.Lost.Of, change.Of+l.Lost.Entries)}
+}
+
+// excessive reports whether a loss is more than a tenth, which needs four eyes.
+func excessive(loss *command.ListLoss) bool { return loss.Entries > loss.Of/10 }
 
 // list of the command's tenant.
 func (a *apply) list(name string) (*command.List, error) {
@@ -147,16 +175,34 @@ func (a *apply) activateList(p *command.ActivateList) error {
 		return nil
 	case v == nil || v.Id != p.Version:
 		return refuse(ListChanged)
-	case v.Second && v.ImportedBy.GetId() == a.Actor.GetId():
-		return refuse(SecondPerson)
+	case v.Second:
+		if err := a.approveList(l, &command.Proposal{By: v.ImportedBy, AtNs: v.ImportedNs}); err != nil {
+			return err
+		}
+	case a.knows(sinceFourEyes):
+		l.Lost = totalLoss(l, importLoss(l, v))
 	}
 	a.forgetList(l.Before)
 	l.Before, l.Active, l.Waiting = l.Active, v, nil
 	return a.inForce(l)
 }
 
+// approveList makes the actor the second person for a change of l. Losses are counted anew from
+// the version that the two agree on.
+func (a *apply) approveList(l *command.List, p *command.Proposal) error {
+	if err := a.requireFourEyes(SecondPerson, p); err != nil {
+		return err
+	}
+	if a.knows(sinceFourEyes) {
+		l.Lost = nil
+		fact(a.Events[0], "proposed_by", p.By.GetId())
+	}
+	return nil
+}
+
 // inForce is a version from now on.
 func (a *apply) inForce(l *command.List) error {
+	l.Undo = nil
 	if l.Active != nil {
 		l.Active.ActivatedBy, l.Active.ActivatedNs = a.Actor, a.ProposedAtNs
 		a.answer.Id = l.Active.Id
@@ -191,8 +237,23 @@ func Own(l *command.List) bool {
 
 func ownList(v *command.ListVersion) bool { return v.Format == "own" }
 
-// chooseLists that are left out from now on. Those that come back are as new ones. As for
-// undoList, nobody alone takes a list out of force that they have put there.
+// leavesOut reports whether settings that name these lists would stop one from applying.
+func (a *apply) leavesOut(without []string) (bool, error) {
+	for _, name := range without {
+		l, err := load[command.List](a, lists, key(a.Tenant, name))
+		switch {
+		case errors.Is(err, ErrNotFound):
+		case err != nil:
+			return false, err
+		case Applies(l) && ownList(l.Active):
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// chooseLists records which lists the settings leave out. A list that comes back is treated as
+// new. Before sinceFourEyes, only the person who activated a list is stopped from leaving it out.
 func (a *apply) chooseLists(without []string, alone *command.Actor) (err error) {
 	var changed []*command.List
 	a.scan(lists, under(a.Tenant), nil, func(k, v []byte) bool {
@@ -211,7 +272,7 @@ func (a *apply) chooseLists(without []string, alone *command.Actor) (err error) 
 		if l.Without = !l.Without; Applies(l) != applied {
 			a.repeat(l)
 		}
-		if applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
+		if !a.knows(sinceFourEyes) && applied && l.Without && alone != nil && l.Active.ActivatedBy.GetId() == alone.Id {
 			return refuse(SecondPerson)
 		}
 		err = errors.Join(err, a.saveList(l))
@@ -219,20 +280,51 @@ func (a *apply) chooseLists(without []string, alone *command.Actor) (err error) 
 	return err
 }
 
-// undoList puts the version back that was in force before; undone again, it is as it was.
+// undoList swaps the active version with the one before it. If that needs four eyes, the first
+// request only records a proposal, and the same request from a second person carries it out.
 func (a *apply) undoList(p *command.UndoList) error {
 	l, err := a.list(p.List)
 	switch {
 	case err != nil:
 		return err
-	case l.Active == nil || l.Active.Id != p.Version:
+	case l.Active == nil || l.Active.Id != p.Version, p.Loss != nil && p.Before != l.Before.GetId():
 		return refuse(ListChanged)
-	case loses(l.Active, l.Before) && l.Active.ActivatedBy.GetId() == a.Actor.GetId():
-		return refuse(SecondPerson)
+	case !a.knows(sinceFourEyes):
+		if loses(l.Active, l.Before) && l.Active.ActivatedBy.GetId() == a.Actor.GetId() {
+			return refuse(SecondPerson)
+		}
+	case p.Loss != nil && !loses(l.Active, l.Before) && !excessive(totalLoss(l, p.Loss)):
+		l.Lost = totalLoss(l, p.Loss)
+	case PendingUndo(l, a.clock()) == nil || l.Undo.By.GetId() == a.Actor.GetId():
+		return a.proposeUndo(l)
+	default:
+		if err := a.approveList(l, l.Undo); err != nil {
+			return err
+		}
 	}
 	a.answer.Id = l.Active.Id
 	l.Active, l.Before = l.Before, l.Active
+	if a.knows(sinceFourEyes) && l.Waiting != nil && l.Active != nil {
+		l.Waiting.Second = true // its loss was measured against a version that is no longer active
+	}
 	return a.inForce(l)
+}
+
+// proposeUndo records or renews the actor's proposal to undo the active version of l.
+func (a *apply) proposeUndo(l *command.List) error {
+	l.Undo = &command.Proposal{By: a.Actor, AtNs: a.clock()}
+	a.Events[0].Action = string(audit.ConfigPropose)
+	fact(a.Events[0], "change", "undo")
+	a.answer.Id = UndoProposed
+	return a.saveList(l)
+}
+
+// PendingUndo returns the undo of l that waits for a second person at a time, or nil.
+func PendingUndo(l *command.List, ns int64) *command.Proposal {
+	if l.Undo == nil || ns-l.Undo.AtNs >= int64(undoProposalFor) {
+		return nil
+	}
+	return l.Undo
 }
 
 // removeList that is not in force.

@@ -57,6 +57,9 @@ func (a *apply) changePolicy(p *command.ChangePolicy) error {
 		if all := p.Policy.GetWebhooks().GetAll(); len(all) > MaxWebhooks || slices.ContainsFunc(all, func(w *command.Webhook) bool { return !a.wholeWebhook(w) }) {
 			return refuse(Malformed)
 		}
+		if h := p.Policy.CoolingOffHours; h != 0 && (h < MinCoolingOffHours || h > MaxCoolingOffHours) {
+			return refuse(Malformed)
+		}
 		s.Newest++
 		p.Policy.Kind, p.Policy.Number, p.Policy.By, p.Policy.AtNs = p.Kind, s.Newest, a.Actor, a.ProposedAtNs
 		if err := a.store(policies, policyRow(a.Tenant, p.Kind, s.Newest), p.Policy); err != nil {
@@ -69,7 +72,7 @@ func (a *apply) changePolicy(p *command.ChangePolicy) error {
 		next.Number = s.Before[len(s.Before)-1]
 	}
 	a.answer.Id = strconv.FormatUint(next.Number, 10)
-	two, err := a.twoAgree()
+	two, err := a.needsApproval(p.Kind, next.Number)
 	if err != nil {
 		return err
 	}
@@ -87,8 +90,7 @@ func (a *apply) changePolicy(p *command.ChangePolicy) error {
 	return a.saveStanding(p.Kind, s)
 }
 
-// settlePolicy: somebody else has approved what waits, or it is dropped. Who was made for it
-// since is nobody else.
+// settlePolicy approves the pending change, subject to the four-eyes check, or drops it.
 func (a *apply) settlePolicy(p *command.SettlePolicy) error {
 	s, err := a.standing(p.Kind)
 	if err != nil {
@@ -105,8 +107,11 @@ func (a *apply) settlePolicy(p *command.SettlePolicy) error {
 		a.about(p.Kind, acts.reject, next)
 		return a.saveStanding(p.Kind, s)
 	}
-	if next.By.GetId() == a.Actor.GetId() || a.newcomer(next.AtNs) {
+	if !a.knows(sinceFourEyes) && a.newcomer(next.AtNs) {
 		return refuse(OwnChange)
+	}
+	if err := a.requireFourEyes(OwnChange, next); err != nil {
+		return err
 	}
 	a.count(s, next, a.Actor)
 	a.about(p.Kind, acts.approve, next)
@@ -114,13 +119,17 @@ func (a *apply) settlePolicy(p *command.SettlePolicy) error {
 	a.Events = append(a.Events, done)
 	about(done, p.Kind, next)
 	fact(done, "proposed_by", next.By.GetId())
+	if a.knows(sinceFourEyes) {
+		done.PolicyVersion = a.Events[0].PolicyVersion
+	}
 	if err := a.heed(p.Kind, s.Number, nil); err != nil {
 		return err
 	}
 	return a.saveStanding(p.Kind, s)
 }
 
-// newcomer says whether the actor is a client or a user that was made after a time.
+// newcomer reports whether the actor is unknown or was created after a time. It is the check
+// that rules and settings had before sinceFourEyes.
 func (a *apply) newcomer(ns int64) bool {
 	if c, err := load[command.Client](a, clients, key(a.Tenant, a.Actor.GetId())); err == nil {
 		return c.CreatedNs > ns
@@ -129,14 +138,30 @@ func (a *apply) newcomer(ns int64) bool {
 	return err != nil || u.CreatedNs > ns
 }
 
-// twoAgree says whether the settings that count want it for each change.
-func (a *apply) twoAgree() (bool, error) {
-	s, err := a.standing(Settings)
+// needsApproval reports whether activating version n of the rules or settings needs four eyes.
+// It compares versions, so an undo or a reactivation is judged like a new document.
+func (a *apply) needsApproval(kind string, n uint64) (bool, error) {
+	now, err := a.activeSettings()
+	if err != nil || now.GetSecond() || kind != Settings || !a.knows(sinceFourEyes) {
+		return now.GetSecond(), err
+	}
+	next, err := a.settings(n)
 	if err != nil {
 		return false, err
 	}
-	p, err := a.settings(s.Number)
-	return p.GetSecond(), err
+	if coolingOff(next) < coolingOff(now) || now.GetRefuseSameCreator() && !next.GetRefuseSameCreator() {
+		return true, nil
+	}
+	return a.leavesOut(next.GetWithout())
+}
+
+// activeSettings returns the tenant's active settings, or nil if it uses the defaults.
+func (a *apply) activeSettings() (*command.Policy, error) {
+	s, err := a.standing(Settings)
+	if err != nil {
+		return nil, err
+	}
+	return a.settings(s.Number)
 }
 
 // settings by their number; nil: those that come with the program.

@@ -75,8 +75,9 @@ func (a *apply) setRetention(p *command.SetRetention) error {
 			return refuse(NoProposal)
 		case r.FromNs != 0:
 			return refuse(ProposalPending)
-		case r.ProposedBy.GetId() == a.Actor.GetId():
-			return refuse(SamePerson)
+		}
+		if err := a.requireFourEyes(SamePerson, &command.Proposal{By: r.ProposedBy, AtNs: r.ProposedNs}); err != nil {
+			return err
 		}
 		r.ApprovedBy, r.FromNs = a.Actor, a.clock()+int64(SecondThoughts)
 		a.put(deadlines, shorterFrom(a.Tenant, r), nil)

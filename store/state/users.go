@@ -75,6 +75,9 @@ func (a *apply) saveUser(p *command.SaveUser) error {
 			return err
 		}
 	}
+	if err := a.recordIssuers(old, u); err != nil {
+		return err
+	}
 	u.Revision = a.entry.Index
 	a.answer.Id = u.Id
 	return a.store(users, k, u)

@@ -40,6 +40,9 @@ func (s *server) listOf(l *command.List) api.ScreeningList {
 	if l.Active != nil {
 		out.Active.State, out.LeftOut = some(api.ListState(s.Screening.Standing(l))), some(!state.Applies(l))
 	}
+	if p := state.PendingUndo(l, s.Screening.Now().UnixNano()); p != nil {
+		out.Undo = &api.ListUndo{ProposedBy: p.By.GetId(), ProposedAt: at(p.AtNs)}
+	}
 	if r := l.Repeat; r != nil {
 		out.Repeat = &api.ScreeningRepeat{Compared: int(r.Compared), Hits: int(r.Raised), Withdrawn: int(r.Withdrawn), StartedAt: at(r.StartedNs), FinishedAt: someTime(r.FinishedNs)}
 	}

@@ -1,0 +1,185 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gatehouse/store/command"
+)
+
+// sinceFourEyes is the version from which issuers are recorded and the four-eyes check looks at
+// more than the two ids. Credentials from before have no issuer, and count as independent.
+const sinceFourEyes = 5
+
+const (
+	// MinCoolingOffHours is the default and the shortest time for which a credential stays tied to
+	// its issuer: colleagues get a working day to notice it.
+	MinCoolingOffHours = 24
+	// MaxCoolingOffHours is 30 days. One person can lengthen the period and only two can shorten
+	// it, so this bounds how long a new team can lock itself out.
+	MaxCoolingOffHours = 30 * 24
+	// maxIssuers bounds a user's row. Pushing an issuer out takes as many resets by other
+	// credentials, which lead back to that issuer if it created them for the purpose.
+	maxIssuers = 16
+	// sameCreatorAlarmFor is how long an approval by credentials with one creator raises the alarm.
+	sameCreatorAlarmFor = 24 * time.Hour
+)
+
+// requireFourEyes refuses the command unless its actor is a second person for all proposals. self
+// is the refusal for an actor who made one of them. A pair that passes although it has a common
+// creator is marked in the command's event and in the tenant's row, for the alarm.
+func (a *apply) requireFourEyes(self Refusal, proposals ...*command.Proposal) error {
+	creator, err := a.fourEyes(self, proposals)
+	if err != nil || creator == "" {
+		return err
+	}
+	fact(a.Events[0], "same_creator", creator)
+	t, err := a.tenant()
+	if err != nil {
+		return err
+	}
+	t.SameCreatorNs = a.clock()
+	return a.store(tenants, key(a.Tenant), t)
+}
+
+// fourEyes is the check of requireFourEyes without its writes. It returns the credential that
+// recently created both the actor and a proposer, or "" if there is none.
+func (a *apply) fourEyes(self Refusal, proposals []*command.Proposal) (creator string, err error) {
+	actor := a.Actor.GetId()
+	if slices.ContainsFunc(proposals, func(p *command.Proposal) bool { return p.By.GetId() == actor }) {
+		return "", refuse(self)
+	}
+	if len(proposals) == 0 || !a.knows(sinceFourEyes) {
+		return "", nil
+	}
+	settings, err := a.activeSettings()
+	if err != nil {
+		return "", err
+	}
+	createdNs, _, err := a.credential(actor)
+	if err != nil {
+		return "", err
+	}
+	since := a.clock() - int64(coolingOff(settings))
+	ours, err := a.issuersSince(actor, since)
+	if err != nil {
+		return "", err
+	}
+	for _, p := range proposals {
+		theirs, err := a.issuersSince(p.By.GetId(), since)
+		switch {
+		case err != nil:
+			return "", err
+		case createdNs > p.AtNs:
+			return "", refuse(ApproverTooNew)
+		case slices.Contains(ours, p.By.GetId()) || slices.Contains(theirs, actor):
+			return "", refuse(ApproverRelated)
+		}
+		if i := slices.IndexFunc(ours, func(id string) bool { return slices.Contains(theirs, id) }); i >= 0 {
+			creator = ours[i]
+		}
+	}
+	if creator != "" && settings.GetRefuseSameCreator() {
+		return "", refuse(SameCreator)
+	}
+	return creator, nil
+}
+
+// coolingOff returns how long a credential stays tied to its issuer. settings may be nil.
+func coolingOff(settings *command.Policy) time.Duration {
+	return time.Duration(max(settings.GetCoolingOffHours(), MinCoolingOffHours)) * time.Hour
+}
+
+// issuersSince returns everyone who created or reset a credential after a time, directly or
+// through a chain, the nearest first. Revoked clients and disabled users keep their rows, so
+// removing a link does not break the chain.
+func (a *apply) issuersSince(id string, ns int64) ([]string, error) {
+	chain, seen := []string{id}, map[string]bool{id: true}
+	for i := 0; i < len(chain); i++ {
+		_, issuers, err := a.credential(chain[i])
+		if err != nil {
+			return nil, err
+		}
+		for _, by := range issuers {
+			if by.AtNs > ns && !seen[by.Id] {
+				chain, seen[by.Id] = append(chain, by.Id), true
+			}
+		}
+	}
+	return chain[1:], nil
+}
+
+// credential returns when a client or user of the tenant was created, and its issuers. Other
+// actors have neither: a node, or the platform administrator who created the tenant.
+func (a *apply) credential(id string) (createdNs int64, issuers []*command.Issuer, err error) {
+	c, err := load[command.Client](a, clients, key(a.Tenant, id))
+	if !errors.Is(err, ErrNotFound) {
+		if c.GetIssuer() != nil {
+			issuers = append(issuers, c.Issuer)
+		}
+		return c.GetCreatedNs(), issuers, err
+	}
+	u, err := load[command.User](a, users, key(a.Tenant, id))
+	if errors.Is(err, ErrNotFound) {
+		return 0, nil, nil
+	}
+	return u.GetCreatedNs(), u.GetIssuers(), err
+}
+
+// issuer returns the actor as the issuer of a credential, or nil if none is to be recorded.
+func (a *apply) issuer() *command.Issuer {
+	if t := a.Actor.GetType(); t != "client" && t != "user" || !a.knows(sinceFourEyes) {
+		return nil
+	}
+	return &command.Issuer{Id: a.Actor.Id, AtNs: a.clock()}
+}
+
+// recordIssuers carries a user's issuers over from the old row, which is nil for a new user, and
+// adds whoever gains access by this change. A change of roles gives nobody access to the account.
+func (a *apply) recordIssuers(old, u *command.User) error {
+	u.Issuers = old.GetIssuers()
+	by := a.issuer()
+	switch {
+	case by == nil:
+		return nil
+	case old == nil && len(u.External) > 0:
+		// Whoever configured the identity provider could have chosen one of their own.
+		p, err := load[command.Provider](a, providers, key(a.Tenant))
+		if errors.Is(err, ErrNotFound) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		by = &command.Issuer{Id: p.CreatedBy, AtNs: p.CreatedNs}
+	case old != nil && (len(u.Link) == 0 || bytes.Equal(u.Link, old.Link)): // no new invitation link
+		return nil
+	}
+	if by.Id == "" || by.Id == u.Id {
+		return nil
+	}
+	u.Issuers = append(slices.DeleteFunc(u.Issuers, func(o *command.Issuer) bool { return o.Id == by.Id }), by)
+	u.Issuers = u.Issuers[max(0, len(u.Issuers)-maxIssuers):]
+	return nil
+}
+
+// FourEyes reports whether the cluster records issuers and enforces the four_eyes settings.
+func (v *View) FourEyes() bool { return v.Version() >= sinceFourEyes }
+
+// RelatedApprovals describes the four-eyes approvals by two new credentials with one creator that
+// are less than a day old at a time, or returns "" if there are none. It names only tenants and
+// times, and ignores test tenants.
+func (v *View) RelatedApprovals(ns int64) (string, error) {
+	all, err := v.Tenants()
+	var found []string
+	for _, t := range all {
+		if t.Test == "" && t.SameCreatorNs != 0 && ns-t.SameCreatorNs < int64(sameCreatorAlarmFor) {
+			found = append(found, fmt.Sprintf("tenant %s at %s", t.Id, time.Unix(0, t.SameCreatorNs).UTC().Format(time.RFC3339)))
+		}
+	}
+	return strings.Join(found, ", "), err
+}
