@@ -251,7 +251,7 @@ func Refusal(r state.Refusal) error {
 	case state.ListInForce:
 		return problem.New(problem.Busy, "a version of the list is in force").To("undo its activation first")
 	case state.SecondPerson:
-		return problem.New(problem.SecondPerson, "this change needs four eyes: the list would lose more than a tenth of its entries or names since two people last approved it, go back to an earlier day, or was undone after the import").To("ask a colleague to send the same request")
+		return problem.New(problem.SecondPerson, "this change needs four eyes: the list would lose more than a tenth of its entries or names since two people last approved it, go back to an earlier day, or was undone after the import").To("ask another person to send the same request")
 	case state.TooManyLists:
 		return problem.New(problem.Exists, "a tenant can have at most %d screening lists: remove one first", state.MaxLists)
 	case state.TooManyMembers:

@@ -58,7 +58,13 @@ func TestScreening(t *testing.T) {
 	p.post(t, of+"/hits", url.Values{"list": {"watch"}, "entry": {"w-1"}, "judgement": {"other"}}).want(t, 303)
 	p.post(t, of+"/decide", url.Values{"decision": {"approve"}, "approve": {"not_listed"}}).want(t, 303)
 
-	p.post(t, at+"/undo", version()).want(t, 409) // it needs another person
+	p.post(t, at+"/undo", version()).want(t, 303)
+	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, "Clara Meyer</bdi> proposed to undo") || strings.Contains(page, "Confirm the undo") {
+		t.Errorf("the proposer's page: %s", page)
+	}
+	if page := second.get(t, at).want(t, 200).page; !strings.Contains(page, "Confirm the undo") || !strings.Contains(page, "no version is active") {
+		t.Errorf("the second person's page: %s", page)
+	}
 	second.post(t, at+"/undo", version()).want(t, 303)
 	p.post(t, at+"/remove", nil).want(t, 303)
 	left := map[string]bool{}

@@ -4,9 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/appliance/act"
 	"gatehouse/appliance/screen"
 	"gatehouse/appliance/screen/list"
 	"gatehouse/appliance/screen/match"
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -78,6 +80,13 @@ func TestListIsLeftOut(t *testing.T) {
 		must(t, w.state.View(func(v *state.View) (err error) { standing, err = v.Standing(bank, state.Settings); return err }))
 		w.do(command.Type_CHANGE_POLICY, bank, &command.ChangePolicy{Kind: state.Settings, Revision: standing.Revision,
 			Policy: &command.Policy{Tenant: bank, Sealed: []byte("x"), Sum: sum("x"), Without: c.without}})
+		if c.without != nil {
+			must(t, w.state.View(func(v *state.View) (err error) { standing, err = v.Standing(bank, state.Settings); return err }))
+			second := officer(bank, "b")
+			_, err := w.proposer().Propose(t.Context(), second, command.Type_SETTLE_POLICY,
+				&command.SettlePolicy{Kind: state.Settings, Change: standing.Waiting.GetChange(), Approve: true}, nil, act.Event(second, audit.ConfigApprove, state.Settings, ""))
+			must(t, err)
+		}
 		must(t, w.lists.Again(t.Context()))
 		if got := w.states("anna"); got != c.state {
 			t.Errorf("without %v: %s, want %s", c.without, got, c.state)

@@ -245,7 +245,7 @@ func (s *Service) change(ctx context.Context, c access.Caller, name, version str
 	}
 	if a.Id == state.UndoProposed {
 		return nil, problem.New(problem.SecondPerson, "the undo is recorded as a proposal and needs four eyes: the list would lose more than a tenth of its entries or names since two people last approved it, or a version cannot be read").
-			To("ask a colleague to send the same request within 24 hours").Because(ErrUndoProposed)
+			To("ask another person to send the same request within 24 hours").Because(ErrUndoProposed)
 	}
 	return s.list(c.Tenant, name)
 }

@@ -48,6 +48,9 @@ func TestListsOfANode(t *testing.T) {
 	if o := s.as(t, "officer", "lists", "undo", "watch-list"); o.code != 3 || !strings.Contains(o.stderr, "another person") {
 		t.Errorf("%+v", o)
 	}
+	if o := s.as(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "confirms it with: gatehouse lists undo watch-list lst_") {
+		t.Errorf("%+v", o)
+	}
 	s.enrol(t, "second", "compliance")
 	does[api.ScreeningList](t, s, "second", "lists", "undo", "watch-list")
 	does[api.ScreeningList](t, s, "officer", "lists", "remove", "watch-list")

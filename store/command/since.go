@@ -58,8 +58,6 @@ var since = map[any]uint32{
 	"Tenant.same_creator_ns":       5,
 	"Policy.cooling_off_hours":     5,
 	"Policy.refuse_same_creator":   5,
-	"List.lost":                    5,
-	"List.undo":                    5,
 	"ListLoss.entries":             5,
 	"ListLoss.of":                  5,
 	"ListVersion.loss":             5,
