@@ -77,7 +77,16 @@ func TestActivationNamesPolicyVersion(t *testing.T) {
 		r.comes(t, "approved", "approved", "approved")
 	}
 	var activated, decided []string
-	for _, l := range r.Leaves(t) {
+	var log struct {
+		Events []struct {
+			Action string
+			Req    struct {
+				PolicyVersion string `json:"policy_version"`
+			}
+		}
+	}
+	r.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/events?limit=200", nil).Want(t, 200).JSON(t, &log)
+	for _, l := range log.Events {
 		switch l.Action {
 		case "rules.activate", "rules.rollback":
 			activated = append(activated, l.Req.PolicyVersion)
