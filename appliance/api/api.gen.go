@@ -1880,7 +1880,7 @@ type ListForm struct {
 // ListState Of the version in force: `stale` 48 hours after `checked_at`, `unavailable` 14 days after it. A list of your own stays `current`
 type ListState string
 
-// ListUndo An undo that one person has proposed. It takes effect when another person sends the same request.
+// ListUndo An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
 type ListUndo struct {
 	ProposedAt time.Time `json:"proposed_at"`
 	ProposedBy string    `json:"proposed_by"`
@@ -2413,7 +2413,7 @@ type ScreeningList struct {
 	// Repeat Comparison of all customers with what was new when a version came into force
 	Repeat *ScreeningRepeat `json:"repeat,omitempty"`
 
-	// Undo An undo that one person has proposed. It takes effect when another person sends the same request.
+	// Undo An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
 	Undo    *ListUndo    `json:"undo,omitempty"`
 	Waiting *ListVersion `json:"waiting,omitempty"`
 }

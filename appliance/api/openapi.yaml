@@ -1078,8 +1078,9 @@ paths:
       summary: Approve or reject the change that waits for a second person
       description: |
         Only a person other than the one who proposed the change can approve it, with a
-        credential that is older than the change. Anyone who may change the document can
-        reject the change.
+        credential that is older than the change. Neither of the two may have created or
+        reset the other's credential within the last day. Anyone who may change the document
+        can reject the change.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -1210,8 +1211,9 @@ paths:
       summary: Approve or reject the change that waits for a second person
       description: |
         Only a person other than the one who proposed the change can approve it, with a
-        credential that is older than the change. Anyone who may change the document can
-        reject the change.
+        credential that is older than the change. Neither of the two may have created or
+        reset the other's credential within the last day. Anyone who may change the document
+        can reject the change.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -1727,7 +1729,7 @@ paths:
       operationId: approveRetention
       tags: [retention]
       summary: Approve the periods that another person has proposed
-      description: Repeat the periods, so that you approve no others.
+      description: Repeat the periods, so that you approve no others. Neither of the two people may have created or reset the other's credential within the last day.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -3817,7 +3819,7 @@ components:
     WaitUntil: {type: string, enum: [decided, final]}
     ListUndo:
       type: object
-      description: An undo that one person has proposed. It takes effect when another person sends the same request.
+      description: An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
       required: [proposed_by, proposed_at]
       properties:
         proposed_by: {type: string}

@@ -234,3 +234,27 @@ func TestExampleOfAProblem(t *testing.T) {
 		t.Errorf("example %v of %s", example, kind)
 	}
 }
+
+// Generators leave out an answer whose media types they do not know, and their clients then parse
+// a download as a problem. They all know application/octet-stream.
+func TestDownloadsOfferOctetStream(t *testing.T) {
+	downloads := 0
+	for path, item := range appliancetest.Description(t).Paths.Map() {
+		for _, o := range item.Operations() {
+			for _, r := range o.Responses.Map() {
+				for kind, media := range r.Value.Content {
+					if media.Schema == nil || media.Schema.Value.Format != "binary" {
+						continue
+					}
+					downloads++
+					if r.Value.Content["application/octet-stream"] == nil {
+						t.Errorf("%s offers %s without application/octet-stream", path, kind)
+					}
+				}
+			}
+		}
+	}
+	if downloads == 0 {
+		t.Error("the description has no download")
+	}
+}
