@@ -1455,7 +1455,7 @@ type Decision struct {
 	// Rules Version and hash of the rules that decided
 	Rules string `json:"rules"`
 
-	// Score 0 to 100, based on the available signals
+	// Score 0 to 100, based on the available signals. Absent for an operator unless the rules approved the session and it still is approved
 	Score *float64 `json:"score,omitempty"`
 
 	// Settings Version of the tenant's settings that counted. Absent: the built-in ones
@@ -1661,7 +1661,7 @@ type Gallery struct {
 	// Model Model that the templates belong to
 	Model string `json:"model"`
 
-	// SnapshotIndex Log entry covered by the newest snapshot; absent if there is none
+	// SnapshotIndex Log entry covered by the newest snapshot; absent if there is none, and for a tenant that does not run the cluster
 	SnapshotIndex *int64      `json:"snapshot_index,omitempty"`
 	Subjects      GalleryList `json:"subjects"`
 
@@ -2345,7 +2345,7 @@ type Review struct {
 	// Reason A `CaseReason`, or one of a later release
 	Reason string `json:"reason"`
 
-	// Votes All votes, oldest first, without notes
+	// Votes All votes, oldest first, without notes. An operator gets only the last
 	Votes []CaseStep `json:"votes"`
 }
 

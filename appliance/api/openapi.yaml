@@ -216,6 +216,7 @@ paths:
       operationId: getSealStatus
       tags: [administration]
       summary: Whether the node is sealed, and its slots
+      description: A tenant that does not run the cluster gets no slots.
       responses:
         "200": {description: Status, content: {application/json: {schema: {$ref: "#/components/schemas/Seal"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -402,6 +403,7 @@ paths:
       operationId: getKeys
       tags: [administration]
       summary: Show how old the keys are, and how many are still to be replaced
+      description: A tenant that does not run the cluster gets no levels.
       responses:
         "200": {description: The keys, content: {application/json: {schema: {$ref: "#/components/schemas/Keys"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -433,6 +435,7 @@ paths:
       operationId: getBackup
       tags: [administration]
       summary: Show how up to date the backup is, as this node sees it
+      description: A tenant that does not run the cluster gets only `enabled`.
       responses:
         "200": {description: The backup, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -1284,6 +1287,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Erased"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -1409,7 +1413,7 @@ paths:
         - {$ref: "#/components/parameters/IdempotencyKey"}
       responses:
         "200": {description: "Decided within the wait, or pictures must be taken again", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
-        "202": {description: Submitted, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "202": {description: "Submitted, or with `until=final` still in review", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -1488,7 +1492,7 @@ paths:
               selfie: {contentType: "application/octet-stream, image/jpeg, image/png, image/webp, image/tiff, image/bmp, image/heic, image/heif, image/avif, image/jp2, image/j2c, application/pdf"}
       responses:
         "200": {description: "Decided, or pictures must be taken again", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
-        "202": {description: Not decided yet; check the session later, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "202": {description: "Not decided yet, or with `until=final` still in review; check the session later", content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -3426,7 +3430,7 @@ components:
       required: [outcome, reasons, signals, rules, models, timings_ms]
       properties:
         outcome: {$ref: "#/components/schemas/DecisionOutcome"}
-        score: {type: number, format: double, description: "0 to 100, based on the available signals"}
+        score: {type: number, format: double, description: "0 to 100, based on the available signals. Absent for an operator unless the rules approved the session and it still is approved"}
         reasons: {type: array, items: {$ref: "#/components/schemas/Reason"}}
         signals: {type: array, items: {$ref: "#/components/schemas/Signal"}}
         rules: {type: string, description: Version and hash of the rules that decided}
@@ -3914,7 +3918,7 @@ components:
         subjects: {$ref: "#/components/schemas/GalleryList"}
         blocklist: {$ref: "#/components/schemas/GalleryList"}
         applicants: {$ref: "#/components/schemas/GalleryList"}
-        snapshot_index: {type: integer, format: int64, description: "Log entry covered by the newest snapshot; absent if there is none"}
+        snapshot_index: {type: integer, format: int64, description: "Log entry covered by the newest snapshot; absent if there is none, and for a tenant that does not run the cluster"}
         task: {$ref: "#/components/schemas/GalleryTask"}
     GalleryList:
       type: object
@@ -4083,7 +4087,7 @@ components:
         reason: {type: string, description: "A `CaseReason`, or one of a later release"}
         decided_at: {type: string, format: date-time}
         decided_by: {type: string, description: Whose vote decided}
-        votes: {type: array, items: {$ref: "#/components/schemas/CaseStep"}, description: "All votes, oldest first, without notes"}
+        votes: {type: array, items: {$ref: "#/components/schemas/CaseStep"}, description: "All votes, oldest first, without notes. An operator gets only the last"}
     AuditEvents:
       type: object
       required: [origin, size, events]

@@ -54,6 +54,7 @@ func TestWithoutScript(t *testing.T) {
 	if page = p.get(t, taken).want(t, 200).page; !strings.Contains(page, "a mistake") || !strings.Contains(page, "seen at the counter") {
 		t.Errorf("the case does not tell what was done:\n%s", page)
 	}
+	p.post(t, taken+"/identity", url.Values{"name": {"Anna Eriksson"}, "birth_date": {"1974-08-12"}, "document_number": {"L898902C3"}}).want(t, 303)
 	p.post(t, taken+"/release", nil).want(t, 303)
 	taken = at + cases[1]
 	p.post(t, taken+"/claim", nil).want(t, 303)
