@@ -15,6 +15,7 @@ func TestListsOfANode(t *testing.T) {
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "officer", "compliance")
+	s.enrol(t, "second", "compliance")
 	if o := s.as(t, "officer", "screen", "Utopia Trading"); o.code != 0 || !strings.Contains(o.stdout, "compared with nothing") {
 		t.Errorf("%+v", o)
 	}
@@ -51,7 +52,6 @@ func TestListsOfANode(t *testing.T) {
 	if o := s.as(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "confirms it with: gatehouse lists undo watch-list lst_") {
 		t.Errorf("%+v", o)
 	}
-	s.enrol(t, "second", "compliance")
 	does[api.ScreeningList](t, s, "second", "lists", "undo", "watch-list")
 	does[api.ScreeningList](t, s, "officer", "lists", "remove", "watch-list")
 	if o := s.as(t, "officer", "lists", "status"); o.code != 0 || !strings.Contains(o.stdout, "no screening lists") {
