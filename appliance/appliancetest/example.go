@@ -149,11 +149,12 @@ func ListForm(t testing.TB, name string, rows ...string) *Body {
 // PrepareList has the versions that a route needs, and gives the one that it chooses.
 func (c *Client) PrepareList(t testing.TB, r access.Route) (version string) {
 	t.Helper()
-	row := "w-1,organisation,Utopia Trading"
+	text := "id,type,name,position\nw-1,organisation,Utopia Trading,a" // versions differ in a remark, which needs no second person
 	for _, step := range map[string][]string{"activateList": {"import"}, "undoList": {"import", "activate", "import", "activate"}, "removeList": {"import"}}[r.Operation] {
 		if step == "import" {
-			version = c.Do(t, "POST", "/v1/lists", ListForm(t, strings.ToLower(r.Operation), row)).Want(t, 201).Text(t, "waiting.id")
-			row += " Ltd"
+			form := Form(t, Part{Name: "file", Kind: "text/csv", Bytes: []byte(text + "\n")}, Part{Name: "list", Bytes: []byte(strings.ToLower(r.Operation))})
+			version = c.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")
+			text += "a"
 		} else {
 			c.Do(t, "POST", "/v1/lists/"+strings.ToLower(r.Operation)+"/activate", JSON(map[string]string{"version": version})).Want(t, 200)
 		}

@@ -154,7 +154,7 @@ func TestPersonDecides(t *testing.T) {
 func TestTwoPeopleDecide(t *testing.T) {
 	_, home := tenant(t)
 	p := appliancetest.Evidence(t)
-	first := home.Key(t, access.Compliance)
+	first, second := home.Key(t, access.Compliance), home.NewKey(t, access.Compliance, access.Auditor)
 	block(t, first, p.Selfie)
 	s := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 200)
 	home.Key(t, access.Reviewer).Do(t, "POST", "/v1/cases/next", nil).Refused(t, "no-case-waiting")
@@ -173,7 +173,6 @@ func TestTwoPeopleDecide(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	step(t, first, c.ID, "claim", nil).Refused(t, "second-person")
-	second := home.NewKey(t, access.Compliance, access.Auditor)
 	for path, headers := range map[string][]string{"/v1/cases/" + c.ID: {purpose}, "/v1/cases?desk=compliance": nil, "/v1/sessions/" + c.Session: nil,
 		"/v1/sessions/" + c.Session + "/result": {purpose}, "/v1/audit/events?from=-100&limit=200": nil} {
 		a := second.Do(t, "GET", path, nil, headers...).Want(t, 200)

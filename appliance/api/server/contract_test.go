@@ -167,6 +167,8 @@ func TestExamples(t *testing.T) {
 	send(staff, "activateList", listed).Want(t, 200)
 	send(staff, "screenName", nil).Want(t, 200)
 	second := n.As(admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"second","roles":["compliance"]}`)).Want(t, 201).Text(t, "key"))
+	send(staff, "undoList", listed).Refused(t, "second-person") // records the proposal
+	sent--
 	send(second, "undoList", listed).Want(t, 200)
 	review := map[string]string{"case": staff.Do(t, "POST", "/v1/cases/next", nil).Want(t, 200).Text(t, "id")}
 	for _, id := range []string{"enterIdentity", "escalateCase", "decideCase", "reopenCase", "retakeCase"} {
@@ -179,7 +181,7 @@ func TestExamples(t *testing.T) {
 		send(staff, id, review).Want(t, 200)
 	}
 	somebody := staff.Do(t, "GET", "/v1/sessions/"+staff.Create(t), nil).Want(t, 200).Text(t, "subject")
-	send(admin, "setRetention", nil).Want(t, 200)
+	send(second, "setRetention", nil).Want(t, 200)
 	send(staff, "approveRetention", nil).Want(t, 200)
 	send(staff, "setRelationship", map[string]string{"subject": somebody}).Want(t, 200)
 	send(staff, "setHold", map[string]string{"held": somebody}).Want(t, 200)
