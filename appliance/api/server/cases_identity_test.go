@@ -3,6 +3,7 @@ package server_test
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"io"
 	"maps"
 	"slices"
@@ -10,8 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance"
 	"gatehouse/appliance/access"
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/custody"
 )
 
 // unreadCase returns the claimed case of a test tenant's session whose MRZ could not be read.
@@ -152,4 +155,36 @@ func TestReopenedCaseNeedsName(t *testing.T) {
 	step(t, officer, c.ID, "claim", nil).Want(t, 200)
 	step(t, officer, c.ID, "decision", confirmed()).Refused(t, "not-screened")
 	step(t, officer, c.ID, "decision", map[string]string{"outcome": "rejected", "reason": "not_established"}).Want(t, 200)
+}
+
+// A typed identity is still readable after every key above it was replaced.
+func TestEnteredIdentitySurvivesKeyRotation(t *testing.T) {
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
+		c.Renewals = custody.Times{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
+	}))
+	home := n.TestTenant(t, "specimens")
+	officer := home.Key(t, access.Compliance)
+	c := unreadCase(t, home, officer)
+	step(t, officer, c.ID, "identity", identity("Otto Specimen", "1950")).Want(t, 200)
+	n.Home.Admin.Do(t, "POST", "/v1/keys/rotate", nil).Want(t, 200)
+	var keys struct {
+		Levels []struct {
+			Name string
+			Old  int
+		}
+	}
+	appliancetest.Eventually(t, 5*time.Minute, func() bool {
+		n.Home.Admin.Do(t, "GET", "/v1/keys", nil).Want(t, 200).JSON(t, &keys)
+		old := 0
+		for _, l := range keys.Levels {
+			if l.Name == "tenants" || l.Name == "people" {
+				old += l.Old
+			}
+		}
+		return old == 0
+	}, func() string { return fmt.Sprintf("the rotation has not finished: %+v", keys) })
+	n.Restart(t, func() {})
+	if a := officer.Do(t, "GET", "/v1/cases/"+c.ID, nil, "Purpose: review").Want(t, 200); !bytes.Contains(a.Body, []byte("Otto Specimen")) {
+		t.Errorf("the identity is gone: %s", a.Body)
+	}
 }
