@@ -10,6 +10,8 @@ export CGO_ENABLED := 1
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
 FUZZTIME    := 30s
+# Of the state machine's generator in 'make chaos': other runs each time.
+SEED        := $(shell date +%s)
 # Packages that are tested at one time: those of the cluster wait more than they
 # compute.
 ATONCE       = $(shell echo $$(( $$(nproc) + 1 )))
@@ -20,7 +22,7 @@ HANGS       := 40m
 LONGEST     := ./cmd/gatehouse ./appliance
 # Three nodes go from release to release: these build other ones, which takes
 # minutes, and have hardly ever failed. 'make chaos' runs them.
-RELEASES    := ^(TestMixedReleases|TestEverythingBesideTheRelease|TestUpgradeFromVersion1|TestUpgradeFromTheRelease|TestStagingIsCutOff)$$
+RELEASES    := ^(TestMixedReleases|TestEverythingBesideTheRelease|TestUpgradeFromVersion1|TestUpgradeFromTheRelease|TestStagingIsCutOff|TestStuckCluster)$$
 SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/foreign/*.[ch] engine/document/*.[ch]) \
                appliance/api/openapi.yaml appliance/api/api.html $(wildcard appliance/decide/*.json) appliance/api/released/openapi.json $(wildcard appliance/decide/customer/*.json) appliance/report/report.html appliance/report/style.css appliance/loadtest/page.html go.mod go.sum
 
@@ -198,12 +200,13 @@ field:
 	go run ./cmd/release sign build/field/key build/field/next/gatehouse-99.0.0.bundle
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
 
-# Races in the large packages; from release to release and back; the node killed at
-# random moments, hundreds of times; then three nodes, each on a small machine of its own
+# Races in the large packages; from release to release and back; a million random commands;
+# the node killed at random moments, hundreds of times; then three nodes, each on a small machine of its own
 # that is broken again and again (this needs root).
 chaos: gatehouse
 	go test -timeout $(HANGS) -p $(ATONCE) -race -short $(SLOW)
 	go test -timeout $(HANGS) -run '$(RELEASES)' ./cmd/gatehouse
+	GOGC=400 go test -timeout 2h -count 1 -run '^TestGenerator$$' ./store/state -steps 1000000 -seed $(SEED)
 	go run ./cmd/chaos --kills 200
 	go run ./cmd/chaos upgrade
 	go run ./cmd/chaos three --doc docs/reliability.md

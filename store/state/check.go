@@ -48,7 +48,7 @@ func (s *State) Check(ctx context.Context, blob func(name string) error, progres
 			return nil, s.fail(err)
 		}
 	}
-	c := &check{ctx: ctx, blob: blob, progress: progress, segments: s.segments}
+	c := &check{ctx: ctx, blob: blob, progress: progress, segments: s.segments, decodeLeaf: s.decodeLeaf}
 	err := s.db.View(c.run)
 	if errors.Is(err, errEnough) {
 		err = nil
@@ -65,6 +65,7 @@ type check struct {
 	done, total int
 	findings    []Finding
 	segments    *segment.Store
+	decodeLeaf  func([]byte) (*audit.Leaf, error)
 	logged      map[string]mark // sessions of one tenant, as its log has them
 }
 

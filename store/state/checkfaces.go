@@ -87,11 +87,11 @@ func (c *check) removals(tenant string) error {
 		if !ok {
 			return c.found("row", at, "it has no numbers")
 		}
-		by := enrolled
-		if enrolledIn(enrolled) == applicants {
-			by = (enrolled - firstApplicant) / perEntry
+		earliest := enrolled + 1
+		if enrolledIn(enrolled) == applicants { // one entry may raise a hit and withdraw it
+			earliest = (enrolled - firstApplicant) / perEntry
 		}
-		if err := c.expect(by < binary.BigEndian.Uint64(k[len(prefix):]), "enrolment", at, "it was removed before it was enrolled"); err != nil {
+		if err := c.expect(earliest <= binary.BigEndian.Uint64(k[len(prefix):]), "enrolment", at, "it was removed before it was enrolled"); err != nil {
 			return err
 		}
 		return c.expect(c.get(enrolledIn(enrolled), key(tenant, number(enrolled))) == nil, "enrolment", at, "what it removed is still there")

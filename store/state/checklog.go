@@ -173,18 +173,24 @@ func (l *logCheck) leaf(seq uint64, b []byte) error {
 	if err := l.tree(seq, tlog.RecordHash(b)); err != nil {
 		return err
 	}
-	leaf, err := audit.DecodeLeaf(b)
+	leaf, err := l.decodeLeaf(b)
 	if err != nil {
 		return l.found("log", l.at(seq), "%v", err)
 	}
-	if err := l.expect(uint64(leaf.Seq) == seq, "log", l.at(seq), "it says that it is leaf %d", leaf.Seq); err != nil {
-		return err
+	var wrong []string
+	if uint64(leaf.Seq) != seq {
+		wrong = append(wrong, fmt.Sprintf("it says that it is leaf %d", leaf.Seq))
 	}
-	if err := l.expect(leaf.Log == l.origin, "log", l.at(seq), "it is of the log %s", leaf.Log); err != nil {
-		return err
+	if leaf.Log != l.origin {
+		wrong = append(wrong, "it is of the log "+leaf.Log)
 	}
-	if err := l.expect(leaf.TSMono == max(l.mono, leaf.TS), "log", l.at(seq), "its ts_mono does not follow from those before it"); err != nil {
-		return err
+	if leaf.TSMono != max(l.mono, leaf.TS) {
+		wrong = append(wrong, "its ts_mono does not follow from those before it")
+	}
+	for _, what := range wrong {
+		if err := l.found("log", l.at(seq), "%s", what); err != nil {
+			return err
+		}
 	}
 	l.mono = max(l.mono, leaf.TSMono)
 	switch {
@@ -239,7 +245,10 @@ func (l *logCheck) strayHashes(head *command.Head) error {
 			return l.found("log", where(hashes, k), "a hash beyond the %d leaves of the log", head.Size)
 		}
 		level, n := tlog.SplitStoredHashIndex(int64(index))
-		return l.expect(level >= segment.Height || uint64(n+1)<<level > head.Sealed, "log", where(hashes, k), "a hash of leaves that are sealed")
+		if level < segment.Height && uint64(n+1)<<level <= head.Sealed {
+			return l.found("log", where(hashes, k), "a hash of leaves that are sealed")
+		}
+		return nil
 	})
 }
 

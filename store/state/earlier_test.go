@@ -3,6 +3,7 @@ package state_test
 import (
 	"bytes"
 	"encoding/gob"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -28,13 +29,16 @@ func everythingElse(w *world) {
 	}
 }
 
-// One log through the release and through this program: what they do otherwise parts
-// the states of a cluster that is upgraded node by node, unless it waits for a
-// version that the release does not know.
-func TestTheReleaseAppliesTheSame(t *testing.T) {
-	const knows = 3 // version of the commands
+// oldRelease applies logs with the state machine of a released version.
+type oldRelease struct {
+	version uint32 // of the commands
+	program string
+	tried   map[command.Type]bool
+}
+
+func buildRelease(t *testing.T, commit string, version uint32) *oldRelease {
 	dir := t.TempDir()
-	earlier.Source(t, earlier.Version3, dir, "go.mod", "go.sum", "store")
+	earlier.Source(t, commit, dir, "go.mod", "go.sum", "store")
 	must(t, os.CopyFS(filepath.Join(dir, "store", "replay"), os.DirFS("testdata/replay")))
 	replay := filepath.Join(dir, "replay")
 	build := exec.Command("go", "build", "-trimpath", "-o", replay, "./store/replay")
@@ -42,63 +46,96 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	tried := map[command.Type]bool{}
-	compare := func(name string, log []state.Entry) {
-		t.Run(name, func(t *testing.T) {
-			w := empty(t)
-			var sums []string
-			var stream, errs bytes.Buffer
-			to := gob.NewEncoder(&stream)
-			for _, e := range log {
-				c, _, err := command.Decode(e.Data)
-				must(t, err)
-				if c, err = command.Fit(c, knows); err != nil {
-					continue // nobody would propose it
-				}
-				tried[c.Type] = true
-				e.Data, err = command.Encode(c)
-				must(t, err)
-				must(t, to.Encode(e))
-				_, err = w.s.Apply([]state.Entry{e})
-				must(t, err)
-				_, sum := w.s.Applied()
-				sums = append(sums, fmt.Sprintf("entry %d, %v: %x", e.Index, c.Type, sum))
+	return &oldRelease{version, replay, map[command.Type]bool{}}
+}
+
+// compare gives a log to the release and to this program. The hashes must be equal after each
+// entry, and the release must stop exactly where this program has its first fault.
+func (r *oldRelease) compare(t *testing.T, name string, log []state.Entry) {
+	t.Run(name, func(t *testing.T) {
+		w := empty(t)
+		var sums []string
+		var stream, errs bytes.Buffer
+		var fault *state.Fault
+		to := gob.NewEncoder(&stream)
+		for _, e := range log {
+			c, _, err := command.Decode(e.Data)
+			must(t, err)
+			if c, err = command.Fit(c, r.version); err != nil {
+				continue // nobody would propose it
 			}
-			c := exec.Command(replay, filepath.Join(t.TempDir(), "state.db"))
-			c.Stdin, c.Stderr = &stream, &errs
-			out, err := c.Output()
-			if err != nil {
-				t.Fatalf("%v: %s", err, &errs)
+			r.tried[c.Type] = true
+			e.Data, err = command.Encode(c)
+			must(t, err)
+			must(t, to.Encode(e))
+			if _, err = w.s.Apply([]state.Entry{e}); errors.As(err, &fault) {
+				break
 			}
-			theirs := strings.Fields(string(out))
-			if len(theirs) != len(sums) || len(sums) == 0 {
-				t.Fatalf("the release has applied %d entries of %d", len(theirs), len(sums))
+			must(t, err)
+			_, sum := w.s.Applied()
+			sums = append(sums, fmt.Sprintf("entry %d, %v: %x", e.Index, c.Type, sum))
+		}
+		c := exec.Command(r.program, filepath.Join(t.TempDir(), "state.db"))
+		c.Stdin, c.Stderr = &stream, &errs
+		out, err := c.Output()
+		theirs := strings.Fields(string(out))
+		if (err != nil) != (fault != nil) || len(theirs) != len(sums) || len(sums) == 0 {
+			t.Fatalf("the release has applied %d entries (%v: %s), this program %d (%v)", len(theirs), err, &errs, len(sums), fault)
+		}
+		for i, ours := range sums {
+			if !strings.HasSuffix(ours, theirs[i]) {
+				t.Fatalf("%s, by the release %s", ours, theirs[i])
 			}
-			for i, ours := range sums {
-				if !strings.HasSuffix(ours, theirs[i]) {
-					t.Fatalf("%s, by the release %s", ours, theirs[i])
-				}
-			}
-		})
-	}
+		}
+	})
+}
+
+// One log through each release and through this program: what they do otherwise parts
+// the states of a cluster that is upgraded node by node, unless it waits for a
+// version that the release does not know.
+func TestTheReleaseAppliesTheSame(t *testing.T) {
+	logs := map[string][]state.Entry{}
 	w := empty(t)
 	every(w)
 	everyMember(w)
 	everyEpoch(w)
 	everythingElse(w)
-	compare("every command and action", w.log)
+	logs["every command and action"] = w.log
 	w, _ = grown(t)
 	for until := state.DropAtOnce; until <= segment.Leaves; until += state.DropAtOnce {
 		w.ok(w.seal("ten_a", until))
 	}
-	compare("a segment", w.log)
+	logs["a segment"] = w.log
 	for seed := range uint64(3) { // founded at the versions 1, 1 and 2
 		st, _ := tell(t, seed, 1500)
-		compare(fmt.Sprint("story ", seed), st.entries)
+		logs[fmt.Sprint("story ", seed)] = st.entries
 	}
-	for n := range command.Type_name {
-		if typ := command.Type(n); typ != command.Type_NONE && command.Since(typ) <= knows && !tried[typ] {
-			t.Errorf("%v was not tried", typ)
+	compareAll := func(t *testing.T, r *oldRelease) {
+		for name, log := range logs {
+			r.compare(t, name, log)
+		}
+		for n := range command.Type_name {
+			if typ := command.Type(n); typ != command.Type_NONE && command.Since(typ) <= r.version && !r.tried[typ] {
+				t.Errorf("%v was not tried", typ)
+			}
 		}
 	}
+	t.Run("0.2.0", func(t *testing.T) { compareAll(t, buildRelease(t, earlier.Version3, 3)) })
+
+	for _, d := range defects() {
+		w, fatal := d.provoke(t, 4)
+		if fatal != nil {
+			w.entry(fatal)
+		}
+		logs[d.name] = w.log
+	}
+	for seed := range uint64(60) {
+		g := newGenerator(t, seed)
+		g.s.SetBudget(4096) // the release has no other
+		g.lenient, g.noRestore = true, true
+		must(t, play(func() { g.found(4); g.moves(2 * movesPerRun) }))
+		logs[fmt.Sprint("generated ", seed)] = g.log
+		must(t, g.s.Close())
+	}
+	t.Run("0.3.0", func(t *testing.T) { compareAll(t, buildRelease(t, earlier.Version4, 4)) })
 }

@@ -80,6 +80,9 @@ func (a *apply) erase(u *command.Subject) error {
 	if err := a.store(subjects, key(u.Tenant, u.Id), u); err != nil {
 		return err
 	}
+	if a.corrected { // they are not sealed, so they do not wait for the rest
+		a.forgetJudgements(u.Tenant, u.Id)
+	}
 	return a.eraseMore(u)
 }
 
@@ -119,6 +122,15 @@ func (a *apply) eraseMore(u *command.Subject) error {
 	}
 	a.forgetJudgements(u.Tenant, u.Id)
 	return nil
+}
+
+// erased reports whether a subject is erased. The corrected rules include one that an erasure
+// in parts has not reached yet: nothing can stop that any more.
+func (a *apply) erased(u *command.Subject) bool {
+	if u.ErasedNs == 0 && a.corrected && u.Person != "" {
+		u, _ = load[command.Subject](a, subjects, key(u.Tenant, u.Person)) // whoever goes on to use it reports the error
+	}
+	return u.GetErasedNs() != 0
 }
 
 // stillErased is the row that is there while more of an erased subject is to be deleted.

@@ -1,9 +1,6 @@
 package state
 
-import (
-	"errors"
-	"fmt"
-)
+import "errors"
 
 var (
 	// ErrUnusable state: the file is damaged, or a broken promise (an entry
@@ -104,7 +101,3 @@ type refused struct{ code Refusal }
 func (r refused) Error() string { return "refused: " + string(r.code) }
 
 func refuse(code Refusal) error { return refused{code} }
-
-func corrupt(table table, key []byte, err error) error {
-	return fmt.Errorf("%w: row %q of table %s: %v", ErrUnusable, key, table.name(), err)
-}

@@ -1,6 +1,11 @@
 package state
 
-import "io"
+import (
+	"io"
+	"slices"
+
+	"gatehouse/store/audit"
+)
 
 // OpenSoonOver is OpenSoon with another size of what is large.
 func OpenSoonOver(path string, size int64) (*State, error) { return open(path, false, size) }
@@ -13,3 +18,29 @@ func Passing(w io.Writer, written int64) io.Writer { return &passing{w, written}
 
 // Tables by name.
 func Tables() []string { return tableNames[:] }
+
+// SetBudget lowers how many rows of people one entry may delete, so that a few people are
+// enough to use it up.
+func (s *State) SetBudget(rows int) { s.budget = rows }
+
+// CacheLeaves makes Check decode the same bytes of a leaf only once.
+func (s *State) CacheLeaves() {
+	cache := map[string]*audit.Leaf{}
+	s.decodeLeaf = func(b []byte) (l *audit.Leaf, err error) {
+		if l = cache[string(b)]; l == nil {
+			if l, err = audit.DecodeLeaf(b); err == nil {
+				cache[string(b)] = l
+			}
+		}
+		return l, err
+	}
+}
+
+// Keys returns the keys of a table.
+func (v *View) Keys(name string) (all []string) {
+	v.scan(table(slices.Index(tableNames[:], name)), nil, nil, func(k, _ []byte) bool {
+		all = append(all, string(k))
+		return true
+	})
+	return all
+}

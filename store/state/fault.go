@@ -79,7 +79,8 @@ func (s *State) InspectNow() (err error) {
 // can cause that as well as damage can.
 type dangling struct{ error }
 
-func (d dangling) Unwrap() error { return d.error }
+// Is makes it ErrUnusable for readers, which cannot ask other nodes.
+func (dangling) Is(target error) bool { return target == ErrUnusable }
 
 // isFault reports whether an error of the rules may be the same on every node. A row that
 // does not decode, a failing disk and a command of a newer release never are.

@@ -60,7 +60,7 @@ func (a *apply) setHold(h *command.Hold) error {
 		return refuse(NoSubject)
 	case err != nil:
 		return err
-	case u.ErasedNs != 0:
+	case a.erased(u):
 		return refuse(SubjectErased)
 	case t.Test == Load || h.UntilNs != 0 && h.UntilNs <= a.clock():
 		return refuse(Malformed)

@@ -12,7 +12,7 @@ import (
 // hang on the first, so that it takes no search to tell whose they are.
 func (a *apply) link(subject, other string) error {
 	first, err := load[command.Subject](a, subjects, key(a.Tenant, other))
-	if errors.Is(err, ErrNotFound) || err == nil && (first.ErasedNs != 0 || !Person(first)) {
+	if errors.Is(err, ErrNotFound) || err == nil && (a.erased(first) || !Person(first)) {
 		return refuse(SearchAgain) // erased since the face was found
 	}
 	if err != nil {

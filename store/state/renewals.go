@@ -152,7 +152,9 @@ func (a *apply) endable() (until uint64, err error) {
 		n++
 		return true
 	})
-	if n == 0 {
+	// One entry can erase several people. If only some of them are endable, until may be that of
+	// the last renewal, whose row this one must not replace.
+	if n == 0 || a.corrected && until <= newestRenewal(a.rows) {
 		until = 0
 	}
 	return until, err

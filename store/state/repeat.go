@@ -221,7 +221,7 @@ func (a *apply) withdraw(h *command.Raised) (bool, error) {
 func begun(c *command.Case) bool {
 	for _, s := range slices.Backward(c.Steps) {
 		switch s.Action {
-		case StepDecide, StepRetake:
+		case StepDecide, StepRetake, StepIdentify:
 			return true
 		case StepReopen:
 			return s.Reason != listChanged

@@ -20,6 +20,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
@@ -79,6 +80,8 @@ type State struct {
 	failed   error
 	accepted Mark // the index and digest of the fault that may be applied
 
+	decodeLeaf func([]byte) (*audit.Leaf, error) // for Check; tests that check often cache it
+
 	soon             int64       // a larger file is inspected beside the work
 	owed, inspecting *inspection // of the file, where it was left for later
 }
@@ -118,7 +121,7 @@ func open(path string, create bool, soon int64) (*State, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %v", ErrUnusable, path, err)
 	}
-	s := &State{path: path, db: db, soon: soon, budget: maxForgotten, listed: maxListed, segments: segment.OpenStore(filepath.Join(filepath.Dir(path), "audit"))}
+	s := &State{path: path, db: db, soon: soon, budget: maxForgotten, decodeLeaf: audit.DecodeLeaf, listed: maxListed, segments: segment.OpenStore(filepath.Join(filepath.Dir(path), "audit"))}
 	err = s.load()
 	if err == nil && owed {
 		err = s.owe()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	bolt "go.etcd.io/bbolt"
@@ -208,6 +209,16 @@ func load[T any, P interface {
 		return nil, corrupt(t, k, err)
 	}
 	return m, nil
+}
+
+// corrupt describes a row that cannot be used: it does not decode, or it is missing although
+// another one refers to it.
+func corrupt(table table, key []byte, cause error) error {
+	err := fmt.Errorf("row %q of table %s: %v", key, table.name(), cause)
+	if errors.Is(cause, ErrNotFound) || errors.As(cause, new(dangling)) {
+		return dangling{err}
+	}
+	return fmt.Errorf("%w: %w", ErrUnusable, err)
 }
 
 // tx is one command's changes: seen by its own reads at once, written to the

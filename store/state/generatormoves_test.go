@@ -1,0 +1,513 @@
+package state_test
+
+import (
+	"crypto/sha256"
+	"slices"
+	"time"
+
+	"gatehouse/store/audit/segment"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// found sets up the cluster, ten_a with its staff, and a neighbour.
+func (g *generator) found(version uint32) {
+	g.ok(g.command(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: hash("first"), Version: version}))
+	g.accepted[command.Type_FOUND]++
+	g.step(g.command(command.Type_RENEW_CODE, "", &command.RenewCode{SetupCode: hash("code")}))
+	g.step(g.command(command.Type_SETUP, "", &command.Setup{SetupCode: hash("code"), Tenant: tenant("ten_b"), Admin: admin("ten_b", "cli_platform")}))
+	a := tenant("ten_a")
+	a.Test = g.kind
+	g.step(by("cli_platform", g.command(command.Type_CREATE_TENANT, "", &command.CreateTenant{Tenant: a, Admin: client("ten_a", "cli_admin")})))
+	for _, id := range staff() {
+		g.step(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)}))
+	}
+	g.advance(0)
+}
+
+func staff() []string { return []string{"cli_r0", "cli_r1", "cli_r2"} }
+
+// asStaff has one of the staff give the command.
+func (g *generator) asStaff(c *command.Command) *command.Command { return by(oneOf(g, staff()...), c) }
+
+// moves makes n moves. Each run has weights of its own, so that some dwell on a few features
+// and reach the states that need many steps of them.
+func (g *generator) moves(n int) {
+	var deck []func()
+	for _, m := range []struct {
+		weight int
+		move   func()
+	}{
+		{8, g.verification}, {6, g.sessionStep}, {8, g.caseMove}, {3, g.listMove}, {7, g.rescreen}, {4, g.holdMove}, {2, g.erasure},
+		{2, g.retentionMove}, {2, g.blocklistMove}, {2, g.policyMove}, {2, g.webhookMove}, {2, g.userMove}, {2, g.keyMove},
+		{2, g.clusterMove}, {1, g.tenantMove}, {5, g.timeMove}, {1, g.restoreMove},
+	} {
+		for range m.weight * oneOf(g, 1, 1, 1, 3) {
+			deck = append(deck, m.move)
+		}
+	}
+	for range n {
+		oneOf(g, deck...)()
+	}
+}
+
+func (g *generator) find(id string) (s *command.Session) {
+	g.view(func(v *state.View) { s, _ = v.Session("ten_a", id) })
+	return s
+}
+
+// pick returns a session, mostly in one of these states. It never returns nil.
+func (g *generator) pick(states ...string) *command.Session {
+	all := []*command.Session{{Id: "ses_none", Subject: "sub_none"}}
+	var fitting []*command.Session
+	for _, id := range g.sessions {
+		if s := g.find(id); s != nil {
+			all = append(all, s)
+			if slices.Contains(states, s.State) {
+				fitting = append(fitting, s)
+			}
+		}
+	}
+	if len(fitting) > 0 && !g.oneIn(10) {
+		return oneOf(g, fitting...)
+	}
+	return oneOf(g, all...)
+}
+
+// shardEpoch returns the epoch that a new subject's key must have.
+func (g *generator) shardEpoch(subject string) (epoch uint32) {
+	g.view(func(v *state.View) {
+		epoch = v.OldShards(tenant("ten_a"), g.now+day).Epochs[keys.Shard(subject)]
+	})
+	return epoch
+}
+
+// newSession begins one. Half are of a few people who come again and again.
+func (g *generator) newSession() string {
+	id := g.name("ses")
+	c := g.create(id, "sub_"+id, oneOf(g, "", "", "regular 1", "regular 2"))
+	p := decoded[command.CreateSession](g.t, c)
+	p.Subject.Key, p.Session.Retakes = wrapped(g.shardEpoch(p.Subject.Id)), g.oneIn(2)
+	if len(p.Subject.Reference) == 0 && g.oneIn(2) {
+		p.Session.Metadata, p.Session.Pairs = []byte("sealed"), [][]byte{hash("branch=7")}
+	}
+	if g.done(g.with(c, p, id, p.Subject.Id)) {
+		g.sessions = append(g.sessions, id)
+	}
+	return id
+}
+
+// verification takes a new session some of the way, mostly to its decision.
+func (g *generator) verification() {
+	id := g.newSession()
+	for range oneOf(g, 1, 3, 4, 4, 4, 4) {
+		if s := g.find(id); s != nil {
+			g.proceed(s)
+		}
+	}
+}
+
+// stepAbout gives a command whose event is about a session's real subject.
+func (g *generator) stepAbout(s *command.Session, c *command.Command) bool {
+	c.Events[0].Subject = s.Subject
+	return g.done(c)
+}
+
+// proceed does what a session waits for.
+func (g *generator) proceed(s *command.Session) {
+	if s.State == state.Submitted {
+		g.decideSession(s)
+		return
+	}
+	for _, slot := range state.Required() {
+		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
+			g.upload(s, slot)
+			return
+		}
+	}
+	g.stepAbout(s, g.submit(s.Id))
+}
+
+func (g *generator) upload(s *command.Session, slot string) {
+	c := g.evidence(s.Id, slot, len(g.log))
+	p := decoded[command.AddEvidence](g.t, c)
+	if g.kind == state.Specimens {
+		p.Evidence.Specimen = oneOf(g, "approved", state.ReviewApproved, state.ReviewRejected)
+	}
+	g.stepAbout(s, g.with(c, p, s.Id, s.Subject))
+}
+
+func (g *generator) decideSession(s *command.Session) {
+	outcome := oneOf(g, state.Approved, state.Approved, state.Approved, state.Rejected, state.InReview)
+	if state.AskedAgain(s) {
+		outcome = state.InReview
+	}
+	c := g.complete(s.Id, s.Attempt, outcome)
+	p := decoded[command.Complete](g.t, c)
+	p.Identity, p.Screened, p.KeepNs = []byte("sealed"), g.screened(), oneOf(g, 0, day)
+	switch {
+	case outcome == state.InReview:
+		p.Triage = &command.Triage{Priority: uint32(1 + g.r.IntN(4)), WithinNs: int64(time.Hour), Second: g.oneIn(3)}
+	case outcome == state.Approved && g.oneIn(3):
+		p.SameAs = g.pick(state.Approved).Subject
+	}
+	if g.oneIn(10) {
+		p.Template = nil
+	}
+	g.stepAbout(s, g.with(c, p, s.Id, s.Subject))
+}
+
+// screened names the active version of every list.
+func (g *generator) screened() *command.Screened {
+	with := &command.Screened{}
+	g.view(func(v *state.View) {
+		all, _ := v.Lists("ten_a")
+		for _, l := range all {
+			with.Versions = append(with.Versions, l.Active.GetId())
+		}
+	})
+	return with
+}
+
+func (g *generator) sessionStep() {
+	s := g.pick(state.Created, state.Collect, state.Submitted)
+	switch {
+	case g.oneIn(8):
+		g.upload(s, oneOf(g, "selfie", "document_back"))
+	case g.oneIn(6):
+		g.newSession()
+	case s.State != state.Submitted || g.oneIn(2):
+		g.proceed(s)
+	default:
+		g.stepAbout(s, oneOf(g, g.retry(s.Id, s.Attempt), g.back(s.Id, s.Attempt, "selfie"), g.fail(s.Id, s.Attempt), g.reassign(s.Id, s.Attempt, "nod_b")))
+	}
+}
+
+func (g *generator) caseMove() {
+	who := oneOf(g, staff()...)
+	if g.oneIn(6) {
+		s := g.pick(state.Approved, state.Rejected)
+		g.stepAbout(s, g.reopenCase(s.Id, who))
+		return
+	}
+	s := g.pick(state.InReview)
+	g.stepAbout(s, g.claim(oneOf(g, s.Id, s.Id, s.Id, ""), who))
+	switch g.r.IntN(10) {
+	case 0:
+		g.stepAbout(s, g.release(s.Id, who))
+	case 1:
+		g.stepAbout(s, g.escalate(s.Id, who))
+	case 2, 3:
+		g.stepAbout(s, g.retakeCase(s.Id, who, "selfie"))
+	case 4:
+		p := &command.EnterIdentity{Session: s.Id, Identity: []byte("sealed"), Typed: []byte("sealed"), Screened: g.screened()}
+		if g.oneIn(2) {
+			p.Reason, p.Triage = "screening.hit", &command.Triage{Priority: 1, WithinNs: int64(time.Minute), Desk: state.DeskCompliance}
+		}
+		g.stepAbout(s, g.with(g.about(command.Type_ENTER_IDENTITY, s.Id, who), p, s.Id, s.Subject))
+	default:
+		c := g.vote(s.Id, who, oneOf(g, state.Approved, state.Approved, state.Rejected))
+		p := decoded[command.DecideCase](g.t, c)
+		p.Screened = g.screened()
+		g.stepAbout(s, g.with(c, p, s.Id, s.Subject))
+	}
+}
+
+func (g *generator) loss() *command.ListLoss {
+	return oneOf(g, nil, &command.ListLoss{Of: 100}, &command.ListLoss{Entries: 6, Of: 100})
+}
+
+func (g *generator) importList(name string) {
+	p := g.importOf(name, g.name("lst"), g.list(name).GetActive().GetId(), oneOf[uint64](g, 100, 99, 50), g.name("entries"))
+	p.Subject.Key, p.Version.Format, p.Version.Loss = wrapped(g.shardEpoch(p.Subject.Id)), name, g.loss()
+	g.step(g.asStaff(g.command(command.Type_IMPORT_LIST, "ten_a", p)))
+	if !g.oneIn(5) {
+		g.step(g.asStaff(g.activated(name, p.Version.Id)))
+	}
+}
+
+func (g *generator) listMove() {
+	name := oneOf(g, "un", "own")
+	switch g.r.IntN(6) {
+	case 0, 1:
+		for _, who := range staff()[:1+g.r.IntN(2)] {
+			l := g.list(name)
+			g.step(by(who, g.command(command.Type_UNDO_LIST, "ten_a", &command.UndoList{List: name, Version: l.GetActive().GetId(), Before: l.GetBefore().GetId(), Loss: g.loss()})))
+		}
+	case 2:
+		g.step(g.command(command.Type_REMOVE_LIST, "ten_a", &command.RemoveList{List: name}))
+	case 3:
+		g.step(g.command(command.Type_JUDGE_HIT, "ten_a", &command.JudgeHit{Subject: g.pick(state.InReview).Subject, List: name, Entry: "7",
+			Judgement: &command.Judgement{Sum: hash("entry"), Same: g.oneIn(2)}}))
+	default:
+		g.importList(name)
+	}
+}
+
+// rescreen raises and withdraws several hits in one entry.
+func (g *generator) rescreen() {
+	r := g.list("un").GetRepeat()
+	if r == nil || r.FinishedNs != 0 {
+		g.importList("un")
+		return
+	}
+	p := &command.RepeatScreening{Version: r.Version, After: r.After, Finished: g.oneIn(10)}
+	for range oneOf(g, 0, 0, 1, 1, 1, 2, 4) {
+		p.Raised = append(p.Raised, &command.Raised{Session: g.pick(state.Approved).Id, Entry: oneOf(g, "7", "8"), Sum: hash(oneOf(g, "a", "b")), Sealed: []byte("hit")})
+	}
+	g.view(func(v *state.View) {
+		all, _ := v.AllRaised("ten_a", nil, 100)
+		g.r.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+		p.Withdrawn = all[:min(len(all), oneOf(g, 0, 0, 1, 4))]
+	})
+	c := g.repeated(p)
+	for range len(p.Raised) + len(p.Withdrawn) {
+		c.Events = append(c.Events, &command.Event{Id: g.name("evt"), Action: "screening.repeat", Result: "ok"})
+	}
+	if !g.done(c) || g.version() < 5 {
+		return
+	}
+	for _, h := range p.Raised {
+		var hits []*command.Raised
+		g.view(func(v *state.View) { hits, _ = v.Raised("ten_a", h.Session) })
+		if slices.ContainsFunc(hits, func(h *command.Raised) bool { return h.AtNs == c.ProposedAtNs }) && g.find(h.Session).State == state.Approved {
+			g.violated("%s is approved in spite of a new hit", h.Session)
+		}
+	}
+}
+
+func (g *generator) holdMove() {
+	s := g.pick(state.Collect, state.Submitted, state.Expired, state.Rejected)
+	object := oneOf(g, s.Id, s.Subject, s.Subject)
+	if !g.oneIn(3) {
+		// Many holds end at the same midnight.
+		g.step(g.hold(object, oneOf(g, 0, g.now-g.now%day+2*day, g.now-g.now%(50*day)+50*day)))
+		return
+	}
+	g.view(func(v *state.View) {
+		if all, _ := v.Holds("ten_a", "", 100); len(all) > 0 {
+			object = oneOf(g, all...).Object
+		}
+	})
+	g.step(g.lift(object))
+}
+
+func (g *generator) erasure() {
+	g.step(g.erase(g.pick().Subject))
+}
+
+func (g *generator) retentionMove() {
+	if g.oneIn(2) {
+		g.step(g.relation(g.pick().Subject, oneOf(g, state.Customer, state.Former, state.Former), g.now))
+		return
+	}
+	p := oneOf(g, periods(1, 2, 60), periods(2, 1, 60), periods(60, 60, 120))
+	g.step(g.keep("cli_r0", &command.SetRetention{Periods: p}))
+	g.step(g.keep("cli_r1", oneOf(g, &command.SetRetention{Periods: p, Approve: true}, &command.SetRetention{Periods: p, Approve: true}, &command.SetRetention{Withdraw: true})))
+}
+
+func (g *generator) blocklistMove() {
+	var all []*command.Blocked
+	g.view(func(v *state.View) { all, _ = v.Blocklist("ten_a", "", 100) })
+	if len(all) > 0 && g.oneIn(2) {
+		g.step(g.unblock(oneOf(g, all...).Id))
+		return
+	}
+	p := blocking(g.name("blk"), oneOf(g, "", g.pick().Id), g.now)
+	p.Subject.Key = wrapped(g.shardEpoch(p.Subject.Id))
+	g.step(g.blockWith(p))
+}
+
+func (g *generator) policyMove() {
+	kind := oneOf(g, state.Rules, state.Settings, state.Settings)
+	switch {
+	case g.standing(kind).Waiting != nil:
+		g.step(g.asStaff(g.settlePolicy(kind, !g.oneIn(4))))
+	case g.oneIn(4):
+		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Undo: g.oneIn(2), Number: uint64(g.r.IntN(3))})))
+	default:
+		p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash(g.name("policy")), Second: g.oneIn(2), Without: oneOf(g, nil, []string{"own"})}
+		p.CoolingOffHours, p.RefuseSameCreator = oneOf[uint32](g, 0, 48), g.oneIn(5)
+		if g.oneIn(3) {
+			p.Webhooks = &command.Webhooks{All: []*command.Webhook{decoded[command.AddWebhook](g.t, g.addWebhook(g.name("whk"))).Webhook}}
+		}
+		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Policy: p})))
+	}
+}
+
+func (g *generator) webhookMove() {
+	var all []*command.Webhook
+	g.view(func(v *state.View) { all, _ = v.Webhooks("ten_a") })
+	if len(all) == 0 || g.oneIn(8) {
+		g.step(g.addWebhook(g.name("whk")))
+		return
+	}
+	id := oneOf(g, all...).Id
+	switch g.r.IntN(6) {
+	case 0:
+		g.step(g.command(command.Type_REMOVE_WEBHOOK, "ten_a", &command.RemoveWebhook{Webhook: id}))
+	case 1:
+		g.step(g.command(command.Type_CHANGE_WEBHOOK, "ten_a", oneOf(g, &command.ChangeWebhook{Webhook: id, Url: "https://other.test/hook"},
+			&command.ChangeWebhook{Webhook: id, Secret: []byte("sealed")}, &command.ChangeWebhook{Webhook: id, Drop: true})))
+	case 2:
+		g.step(g.resend(id))
+	default:
+		first := g.backlog(id).GetNext() - min(3, g.backlog(id).GetNext())
+		g.step(g.settleNotices(id, oneOf(g, "", "timeout"), first, first+1, first+2))
+	}
+}
+
+func (g *generator) userMove() {
+	id, cookie := oneOf(g, "usr_1", "usr_2"), g.r.IntN(3)
+	switch g.r.IntN(7) {
+	case 0:
+		g.step(g.save(id, func(p *command.SaveUser) { p.User.Login, p.EndLogins = hash(oneOf(g, "anna", "ben")), g.oneIn(2) }))
+	case 1:
+		g.step(g.command(command.Type_END_LOGINS, "ten_a", &command.EndLogins{User: id, Secret: oneOf(g, nil, cookieHash(cookie))}))
+	case 2:
+		g.step(g.seen(id, cookie))
+	case 3:
+		g.step(g.command(command.Type_SLOW_SIGNIN, "ten_a", &command.SlowSignin{Name: hash(id), UntilNs: g.now + int64(time.Minute)}))
+	case 4:
+		g.step(g.command(command.Type_SET_PROVIDER, "ten_a", &command.SetProvider{
+			Provider: oneOf(g, nil, &command.Provider{Tenant: "ten_a", Issuer: "https://idp.test", Client: "gatehouse", CreatedNs: g.now})}))
+	default:
+		g.step(g.logIn(id, cookie))
+	}
+}
+
+func (g *generator) keyMove() {
+	switch g.r.IntN(5) {
+	case 0:
+		g.step(g.command(command.Type_ROTATE_KEYS, "", &command.RotateKeys{}))
+	case 1:
+		p := &command.Reseal{}
+		g.view(func(v *state.View) {
+			for _, table := range []string{"tenants", "users", "webhooks", "policies"} {
+				keys, rows := v.Sealed(table, "ten_a")
+				for i, row := range rows {
+					sum := sha256.Sum256(row)
+					p.Rows = append(p.Rows, &command.Resealed{Table: table, Key: keys[i], Before: sum[:], Row: row})
+				}
+			}
+		})
+		g.step(g.command(command.Type_RESEAL, "", p))
+	default:
+		g.renewKeys()
+	}
+}
+
+// renewKeys does the next part of what makes erasures final: it begins a renewal, or finishes
+// the one under way and has every node wipe its disk.
+func (g *generator) renewKeys() {
+	var renewal *command.Renewal
+	var owed []*command.Shards
+	var outdated []keys.Wrapped
+	g.view(func(v *state.View) {
+		renewal, _ = v.Renewal()
+		owed, _, _ = v.Owed()
+		outdated, _, _ = v.Outdated("ten_a", "")
+		for _, s := range owed {
+			for i, shard := range s.Shards {
+				s.Epochs[i] = v.OldShards(tenant("ten_a"), g.now+day).Epochs[shard] + 1
+			}
+		}
+	})
+	if renewal == nil {
+		g.step(g.command(command.Type_RENEW_SHARDS, "", &command.RenewShards{Renewal: &command.Renewal{Shards: owed}}))
+	} else {
+		p := &command.RewrapSubjects{Renewal: renewal.Id, Tenant: "ten_a"}
+		for _, u := range outdated {
+			p.Subjects = append(p.Subjects, &command.Rewrapped{Id: u.Subject, Key: wrapped(g.shardEpoch(u.Subject))})
+		}
+		g.step(g.command(command.Type_REWRAP_SUBJECTS, "", p))
+		g.step(g.endRenewal(renewal.Id))
+	}
+	for _, node := range append(g.present(), "nod_a") {
+		g.step(g.wiped(node, uint64(len(g.log))))
+	}
+}
+
+func (g *generator) clusterMove() {
+	switch g.r.IntN(10) {
+	case 0:
+		g.step(g.cosign("ten_a", 1+uint64(g.r.IntN(3)), g.name("witness")))
+	case 1:
+		g.step(g.command(command.Type_SET_BACKUP, "", &command.SetBackup{Backup: &command.Backup{Target: "/backup", Keys: "/keys", Key: []byte("sealed"), Receiver: []byte("public")}}))
+	case 2:
+		g.step(g.authority("certificate", "sealed key"))
+	case 5:
+		g.step(g.removeMember(oneOf(g, append(g.present(), "nod_none")...)))
+	case 3, 4:
+		invitation, m := "", member(g.name("nod"))
+		if m.Commands = uint32(g.version()); len(g.present()) > 0 {
+			invitation = g.name("inv")
+			g.step(g.invite(invitation, time.Hour, ""))
+		}
+		g.step(g.join(invitation, m))
+	default:
+		g.step(g.members.step(g.world, g.r))
+	}
+}
+
+func (g *generator) newEpoch() {
+	var epoch uint64
+	g.view(func(v *state.View) { epoch = v.Epoch() })
+	g.step(g.startEpoch(epoch + 1))
+}
+
+func (g *generator) tenantMove() {
+	switch g.r.IntN(4) {
+	case 0:
+		g.step(g.quota(&command.Quota{PerMinute: oneOf[uint64](g, 0, 20), Reserved: uint64(g.r.IntN(100))}))
+	case 1:
+		g.step(g.command(command.Type_RECORD, oneOf(g, "", "ten_a", "ten_b"), nil))
+	case 2:
+		g.newEpoch()
+	default:
+		id := g.name("cli")
+		g.step(g.asStaff(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)})))
+		g.step(g.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: id}))
+	}
+}
+
+// timeMove lets time pass. Often it stops after one TICK, or none, so that other commands meet
+// deadlines that are overdue and work that is half done.
+func (g *generator) timeMove() {
+	const almostADay = day - int64(time.Hour)
+	switch passed := oneOf(g, int64(time.Minute), int64(time.Hour), int64(2*time.Hour), almostADay, almostADay, 40*day, 2000*day); {
+	case passed > day: // retention waits until the clock has gone evenly for a day
+		g.advance(passed)
+		g.advance(almostADay)
+		g.step(g.tick(g.now + almostADay))
+	case g.oneIn(4):
+		g.now += passed
+		g.erasure()
+	default:
+		g.step(g.tick(g.now + passed))
+	}
+}
+
+func (g *generator) restoreMove() {
+	if !g.noRestore {
+		g.restore()
+	}
+}
+
+// sealSegment fills a segment of ten_a's log and seals it. Check runs only at the end: it takes
+// a second with so many leaves.
+func (g *generator) sealSegment() {
+	for g.size("ten_a") < segment.Leaves {
+		c := g.command(command.Type_RECORD, "ten_a", nil)
+		for range command.MaxEvents - 1 {
+			c.Events = append(c.Events, &command.Event{Id: g.name("evt"), Action: "access.result", Result: "ok"})
+		}
+		g.ok(c)
+	}
+	for until := state.DropAtOnce; until <= segment.Leaves; until += state.DropAtOnce {
+		g.ok(g.seal("ten_a", until))
+		g.accepted[command.Type_SEAL_SEGMENT]++
+	}
+	g.verify("SEAL_SEGMENT")
+}
