@@ -36,7 +36,7 @@ type settings struct {
 	kills, rounds, minutes        int
 	nemesis, doc, releases        string
 	seed                          uint64
-	document, selfie              []byte
+	document, selfie, specimen    []byte
 }
 
 func run(ctx context.Context) error {
@@ -115,7 +115,7 @@ func run(ctx context.Context) error {
 }
 
 // pictures makes a specimen document of the portrait whose other picture is the
-// selfie.
+// selfie, and the specimen that a test tenant approves.
 func (s *settings) pictures(ctx context.Context) (err error) {
 	file := filepath.Join(s.dir, "passport.jpg")
 	c := exec.CommandContext(ctx, s.binary, "specimen", "--portrait", filepath.Join(s.samples, "obama.jpg"), "--seed", "1", "--out", file)
@@ -123,6 +123,12 @@ func (s *settings) pictures(ctx context.Context) (err error) {
 		return fmt.Errorf("%s specimen: %w: %s; build it with make, or name it with --binary", s.binary, err, out)
 	}
 	if s.document, err = os.ReadFile(file); err != nil {
+		return err
+	}
+	if out, err := exec.CommandContext(ctx, s.binary, "specimen", "test", "approved", "--out", s.dir).CombinedOutput(); err != nil {
+		return fmt.Errorf("%s specimen test: %w: %s", s.binary, err, out)
+	}
+	if s.specimen, err = os.ReadFile(filepath.Join(s.dir, "approved.jpg")); err != nil {
 		return err
 	}
 	s.selfie, err = os.ReadFile(filepath.Join(s.samples, "obama2.jpg"))

@@ -32,7 +32,7 @@ func withPoints(ctx context.Context, to string) error {
 // three nodes under faults, and what was found.
 func (s *settings) three(ctx context.Context, f *figures) error {
 	began := time.Now()
-	r, err := siege.Run(ctx, siege.Config{Binary: s.binary, Dir: s.dir, Document: s.document, Selfie: s.selfie, Seed: s.seed,
+	r, err := siege.Run(ctx, siege.Config{Binary: s.binary, Dir: s.dir, Document: s.document, Selfie: s.selfie, Specimen: s.specimen, Seed: s.seed,
 		Nemesis: s.nemesis, Rounds: s.rounds, Time: time.Duration(s.minutes) * time.Minute,
 		Tell: func(format string, args ...any) {
 			fmt.Printf("%7.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
@@ -63,6 +63,7 @@ func (s *settings) threeFigures(r *siege.Report, f *figures) {
 	}
 	f.info("chaos_three_writes", float64(writes), "sessions")
 	f.info("chaos_three_verifications", float64(verified), "verifications")
+	f.info("chaos_three_cases", float64(r.Cases), "cases")
 	f.info("chaos_three_failed", float64(undecided), "verifications")
 	for _, one := range []struct {
 		name, unit string

@@ -82,8 +82,8 @@ func (s *settings) upgrade(ctx context.Context, f *figures) error {
 // buildReleased makes the program of the release before, in the root of the repository.
 func buildReleased(ctx context.Context, dir string) (program string, err error) {
 	const script = `mkdir -p "$2" && git archive "$1" | tar -x -C "$2"`
-	if out, err := exec.CommandContext(ctx, "sh", "-c", script, "sh", earlier.Version3, dir).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("the sources of %s: %w: %s", earlier.Version3, err, out)
+	if out, err := exec.CommandContext(ctx, "sh", "-c", script, "sh", earlier.Version4, dir).CombinedOutput(); err != nil {
+		return "", fmt.Errorf("the sources of %s: %w: %s", earlier.Version4, err, out)
 	}
 	return earlier.Build(ctx, dir, filepath.Join("build", "assets"))
 }

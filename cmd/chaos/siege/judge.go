@@ -71,7 +71,7 @@ func (j *judge) judge(ctx context.Context, t *traffic, ops []history.Op) {
 	errs := make([]error, len(j.nodes))
 	var all sync.WaitGroup
 	for i := range j.nodes {
-		all.Go(func() { errs[i] = errors.Join(j.kept(ctx, i, ops), j.shows(ctx, i, t)) })
+		all.Go(func() { errs[i] = errors.Join(j.kept(ctx, i, ops), j.shows(ctx, i, t), j.complied(ctx, i)) })
 	}
 	all.Wait()
 	failed("what the nodes keep", errors.Join(errs...))

@@ -65,6 +65,7 @@ type Report struct {
 	Kept    []string // directories of clusters of which something was found
 	Events  int64    // of audit logs, read and hashed
 	Shown   int      // pictures that a node showed, compared byte by byte
+	Cases   int      // that a list opened and compliance decided
 	Checked int      // sessions read back, on each node
 	Indexes int      // at which state hashes of all nodes were compared
 	Scanned int64    // bytes of disks searched for plain text

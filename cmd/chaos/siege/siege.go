@@ -29,6 +29,7 @@ type Config struct {
 	Binary           string
 	Dir              string // on a real disk
 	Document, Selfie []byte // JPEG
+	Specimen         []byte // JPEG that a test tenant approves
 	Seed             uint64
 	Nemesis          string // names with commas; empty: all
 	Rounds           int    // at most; 0: as many as there is time for
@@ -144,6 +145,7 @@ func (s *Siege) round(ctx context.Context, j *judge, r Round) error {
 		return nil
 	}
 	out.measure(ops, t)
+	s.report.Cases += j.team.decided
 	if steady {
 		for _, key := range left {
 			j.found(Unfinished, "verification %s is %s %v after everything was healed", key, t.sent[key].state, finishTime)

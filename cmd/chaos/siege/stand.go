@@ -36,6 +36,7 @@ type stand struct {
 	key     string           // of a branch that may do everything but administer
 	admins  []*client.Client // of each node
 	branch  []*client.Client
+	team    *compliance
 	ops     *history.Log
 	leader  int // the last that was known
 	signers int // keys that sign each audit log: 1 or 2
@@ -75,6 +76,9 @@ func (s *Siege) stand(ctx context.Context, dir string) (_ *stand, err error) {
 		t.nodes = append(t.nodes, &node{Node: n, host: hosts[i], tell: s.Tell, again: make(chan struct{}, 1)})
 	}
 	if err := t.clients(ctx); err != nil {
+		return nil, err
+	}
+	if err := t.hireCompliance(ctx, s.Specimen); err != nil {
 		return nil, err
 	}
 	keeping, stop := context.WithCancel(context.WithoutCancel(ctx))

@@ -48,6 +48,7 @@ func (t *traffic) begin(ctx context.Context, seed uint64) error {
 		w := &worker{traffic: t, clients: clients, number: 10 + i, random: rand.New(rand.NewPCG(seed, uint64(i)))}
 		t.all.Go(func() { w.run(ctx) })
 	}
+	t.all.Go(func() { officer{t.team, t}.run(ctx) })
 	return nil
 }
 
