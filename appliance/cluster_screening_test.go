@@ -27,7 +27,7 @@ type screened struct {
 // settings with the next question, whichever node it is put to.
 func (c *trio) screenings(t *testing.T) {
 	home := c.Nodes[0].Tenant(t)
-	officers, admins, ops := c.at(home.Key(t, access.Compliance)), c.at(home.Admin), c.at(home.Key(t, access.Operator))
+	officers, admins, ops := c.at(home.Key(t, access.Compliance)), c.at(home.Key(t, access.TenantAdmin)), c.at(home.Key(t, access.Operator))
 	people, err := crowd.New(1)
 	if err != nil {
 		t.Fatal(err)
@@ -79,6 +79,8 @@ func (c *trio) screenings(t *testing.T) {
 		t.Errorf("%d alerts where one of twenty strangers may be one, %d before", n, usual)
 	}
 	settle(2, "/v1/settings", "format: 1\nscreening: {without: [watch]}\n")
+	change := officers[0].Do(t, "GET", "/v1/settings", nil).Want(t, 200).Number(t, "waiting.change")
+	officers[0].Do(t, "POST", "/v1/settings/approval", appliancetest.JSON(map[string]any{"change": int64(change), "approve": true})).Want(t, 200)
 	if all := ask(0); alerts(all) != 0 || len(all[0].Lists) != 0 {
 		t.Errorf("the list is left out: %+v", all[0])
 	}

@@ -229,14 +229,15 @@ func (n *Node) pictures() ([]string, int64) { return n.members.Pictures() }
 
 // notices are what was applied and what follows from it, beside Raft's work.
 type notices struct {
-	jobs, members, tidy, replaced, inspect chan struct{}
+	jobs, members, tidy, replaced, inspect, finalised chan struct{}
 
 	mu    sync.Mutex
 	blobs []string // that no row names any more
 }
 
 func newNotices() *notices {
-	return &notices{jobs: make(chan struct{}, 1), members: make(chan struct{}, 1), tidy: make(chan struct{}, 1), replaced: make(chan struct{}, 1), inspect: make(chan struct{}, 1)}
+	return &notices{jobs: make(chan struct{}, 1), members: make(chan struct{}, 1), tidy: make(chan struct{}, 1), replaced: make(chan struct{}, 1), inspect: make(chan struct{}, 1),
+		finalised: make(chan struct{}, 1)}
 }
 
 func poke(c chan struct{}) {
@@ -262,6 +263,8 @@ func (n *Node) applied(answers []*command.Answer) {
 			}
 		}
 		switch kind, _, _ := strings.Cut(a.Id, "_"); {
+		case a.Id == state.VersionID:
+			poke(n.notices.finalised)
 		case a.Id == state.RingID && n.known.Load():
 			n.custody.Wake()
 		case kind == string(id.Webhook) && n.open.Load():

@@ -268,6 +268,7 @@ func (n *Node) tick(ctx context.Context) {
 				n.Log.Warn("orphaned blobs could not be removed", "error", err)
 			}
 		case <-tick.C:
+		case <-n.notices.finalised: // the new version's migrations and repairs need not wait
 		}
 	}
 }

@@ -99,11 +99,13 @@ func (n *Node) compare(ctx context.Context) {
 			n.watch.Set(watch.Carded, problem != "", problem)
 			age, which := n.screening.Oldest()
 			n.watch.Set(watch.Outdated, age > screen.StaleAfter, which)
+			stalled := n.screening.Stalled()
+			n.watch.Set(watch.RescreeningStalled, stalled != "", stalled)
 			if late, err := n.custody.Late(n.Now()); err == nil { // else the state says itself what is wrong with it
 				n.watch.Set(watch.Unerased, late != "", late)
 			}
 		}
-		n.watchFaults()
+		n.watchState()
 		copied, where := n.raft.Copied(), ""
 		if copied != nil {
 			where = fmt.Sprintf("a copy of %s was started at %s", copied.Node, copied.Address)

@@ -29,9 +29,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// released is the version of the commands that the release knows.
-const released = 3
-
 // came lists the types of commands and the actions of events that some versions brought,
 // but that of an anchor, which a TICK makes by itself.
 func came(from, to uint32) (types []commands.Type, actions []audit.Action) {
@@ -52,7 +49,21 @@ func came(from, to uint32) (types []commands.Type, actions []audit.Action) {
 // stops at one, and the states stay equal.
 func TestEverythingBesideTheRelease(t *testing.T) {
 	t.Parallel()
-	c := formThree(t, release(t, earlier.Version3))
+	t.Run("0.2.0", func(t *testing.T) { beside(t, earlier.Version3, 3) })
+	t.Run("0.3.0", func(t *testing.T) { beside(t, earlier.Version4, 4) })
+}
+
+// beside runs this program beside a release that knows a version of the commands.
+func beside(t *testing.T, commit string, released uint32) {
+	t.Parallel()
+	c := formThree(t, release(t, commit))
+	for _, s := range c.nodes {
+		if released >= 4 {
+			s.stop(t)
+			s.Flags = append(s.Flags, "--webhook-allow", "127.0.0.1")
+			s.start(t)
+		}
+	}
 	first, third := c.nodes[0], c.nodes[2]
 	third.stop(t)
 	all, err := third.Check(t.Context())
@@ -71,12 +82,18 @@ func TestEverythingBesideTheRelease(t *testing.T) {
 	if o := first.as(t, "admin", "cluster", "rotate-authority"); o.code != 0 { // it says meanwhile how far it is
 		t.Errorf("%+v", o)
 	}
+	if released >= 4 {
+		c.useVersion4(third)
+	}
 
 	third.stop(t)
 	v := c.vote(third)
 	v.everyAction(1, released)
-	v.everyCommand()
-	v.newsWaits()
+	v.everyCommand(released)
+	if released >= 4 {
+		v.restOfVersion4()
+	}
+	v.newsWaits(released)
 	v.leave()
 	c.logged(third, all.Index, 1, released)
 	third.start(t)
@@ -87,18 +104,25 @@ func TestEverythingBesideTheRelease(t *testing.T) {
 
 	for _, s := range c.nodes {
 		s.stop(t)
-		s.Binary, s.Flags = binary, append(s.Flags, "--webhook-allow", "127.0.0.1")
+		if s.Binary = binary; released < 4 {
+			s.Flags = append(s.Flags, "--webhook-allow", "127.0.0.1")
+		}
 		s.start(t)
 	}
 	c.led(third)
 	c.steady()
 	third.as(t, "admin", "cluster", "finalise").code0(t)
 	c.active(commands.Version)
-	c.news(third)
+	if released < 4 {
+		c.useVersion4(third)
+	}
 	third.stop(t)
 	v = c.vote(third)
 	v.everyAction(released+1, commands.Version)
-	v.everyNews()
+	if released < 4 {
+		v.restOfVersion4()
+	}
+	v.done(state.NoCase, v.tenant, commands.Type_ENTER_IDENTITY, &commands.EnterIdentity{Session: "ses_none"})
 	v.leave()
 	c.logged(third, all.Index, released+1, commands.Version)
 	third.start(t)
@@ -128,8 +152,8 @@ func (c *three) administers(s *served) {
 	do("admin", "audit", "retire-key", "--early")
 }
 
-// news is what this version brought, used at a node as people do.
-func (c *three) news(s *served) {
+// useVersion4 uses what version 4 brought at a node, as people do.
+func (c *three) useVersion4(s *served) {
 	c.Helper()
 	do := func(profile string, args ...string) { c.Helper(); s.as(c.T, profile, args...).code0(c.T) }
 	s.enrol(c.T, "second", "compliance")
@@ -164,7 +188,9 @@ func (c *three) news(s *served) {
 	saved(c.T, list, []byte("id,type,name\nw-1,organisation,Utopia Trading\n"))
 	do("office", "lists", "import", list)
 	do("office", "lists", "activate", "watch")
-	do("second", "lists", "undo", "watch")
+	if s.as(c.T, "second", "lists", "undo", "watch").code != 0 { // from version 5 on it is a proposal
+		do("office", "lists", "undo", "watch")
+	}
 	do("office", "lists", "remove", "watch")
 
 	hook := does[api.Webhook](c.T, s, "admin", "webhook", "add", s.Address, "--event", "session.failed")
@@ -277,7 +303,7 @@ func (v *voter) done(refusal state.Refusal, tenant string, t commands.Type, payl
 }
 
 // newsWaits: no node proposes what the release would stop at.
-func (v *voter) newsWaits() {
+func (v *voter) newsWaits(released uint32) {
 	v.Helper()
 	waits := func(t commands.Type, actions ...audit.Action) {
 		v.Helper()
@@ -306,7 +332,7 @@ func (v *voter) everyAction(from, to uint32) {
 }
 
 // everyCommand that the service has not proposed by itself, or not surely.
-func (v *voter) everyCommand() {
+func (v *voter) everyCommand(released uint32) {
 	v.Helper()
 	const nobody = "nobody" // has the jobs: no node works on them
 	first := v.nodes[0]
@@ -348,8 +374,8 @@ func (v *voter) everyCommand() {
 	v.done(state.Malformed, "", commands.Type_SEAL_SEGMENT, &commands.SealSegment{Log: v.tenant, Until: 1})
 }
 
-// everyNews is what of this version nobody has done in news, or not surely.
-func (v *voter) everyNews() {
+// restOfVersion4 proposes the commands of version 4 that useVersion4 has not, or not surely.
+func (v *voter) restOfVersion4() {
 	v.Helper()
 	name := sha256.Sum256([]byte("anna"))
 	v.done("", v.tenant, commands.Type_SLOW_SIGNIN, &commands.SlowSignin{Name: name[:], UntilNs: time.Now().Add(time.Minute).UnixNano()})

@@ -249,7 +249,7 @@ func TestUpgradeOfANode(t *testing.T) {
 // operator runs, with traffic. The command dies on the way.
 func TestUpgradeFromTheRelease(t *testing.T) {
 	t.Parallel()
-	old := release(t, earlier.Version3)
+	old := release(t, earlier.Version4)
 	c := formThree(t, old)
 	version := func(program string) string {
 		var v struct{ Version string }

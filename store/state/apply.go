@@ -20,6 +20,9 @@ import (
 // times of commands.
 const ReplayFor = 24 * time.Hour
 
+// VersionID is the id in the answer to FINALISE.
+const VersionID = "version"
+
 // apply is one command being applied. All its checks come before the events,
 // and what it wrote is dropped where it is refused.
 type apply struct {
@@ -120,6 +123,7 @@ func (a *apply) dispatch(payload proto.Message) error {
 	case *command.EraseSubject:
 		return a.eraseSubject(p)
 	case *command.Finalise:
+		a.answer.Id = VersionID
 		return a.finalise(p)
 	case *command.RenewCode:
 		return a.renewCode(p)

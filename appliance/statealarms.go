@@ -17,14 +17,17 @@ const (
 	parkedNamed = 5
 )
 
-// watchFaults raises the alarms for the faults that the state has recorded. They follow from
-// the state, so every node has them, also after a restart.
-func (n *Node) watchFaults() {
-	var fault string
+// watchState raises the alarms that follow from the state, so that every node has them, also
+// after a restart.
+func (n *Node) watchState() {
+	var fault, related string
 	var parked []string
-	err := n.state.View(func(v *state.View) error {
+	err := n.state.View(func(v *state.View) (err error) {
 		for _, t := range v.Parked(parkedNamed) {
 			parked = append(parked, t.String())
+		}
+		if related, err = v.RelatedApprovals(v.Time()); err != nil {
+			return err
 		}
 		f, err := v.LastFault()
 		if err == nil && f.Version == v.Version() && time.Duration(v.Time()-f.AtNs) < faultAlarmFor {
@@ -36,6 +39,7 @@ func (n *Node) watchFaults() {
 		return // the node is about to stop
 	}
 	n.watch.Set(watch.CommandFault, fault != "", fault)
+	n.watch.Set(watch.ApproversRelated, related != "", related)
 	n.watch.Set(watch.TaskParked, len(parked) > 0, strings.Join(parked, "; "))
 }
 

@@ -1,0 +1,158 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"testing"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+
+	"gatehouse/cluster"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// loseRow deletes the row of ses_1 from a closed node's state, so that the rules fail when its
+// person is erased. On every node that is what a defect does; on one it is damage.
+func loseRow(t *testing.T, dir string) {
+	t.Helper()
+	db, err := bolt.Open(filepath.Join(dir, "state.db"), 0o600, nil)
+	must(t, err)
+	must(t, db.Update(func(tx *bolt.Tx) error { return tx.Bucket([]byte("sessions")).Delete([]byte("ten_a\x00ses_1")) }))
+	must(t, db.Close())
+}
+
+func erasure() *command.Command {
+	c := commandOf(command.Type_ERASE_SUBJECT, &command.EraseSubject{Subject: "sub_ses_1"}, "subject.erase.restrict")
+	c.Tenant = "ten_a"
+	return c
+}
+
+// spoilt returns three nodes, of which some have lost the row.
+func spoilt(t *testing.T, nodes ...int) *trio {
+	c := three(t)
+	_, err := c.leader(t).node.Propose(t.Context(), create("ses_1"))
+	must(t, err)
+	c.same(t)
+	for _, i := range nodes {
+		c.nodes[i].crash(t)
+		loseRow(t, c.nodes[i].dir)
+		c.open(t, c.nodes[i], cluster.Again)
+	}
+	return c
+}
+
+// lead makes a node the leader.
+func (c *trio) lead(t *testing.T, s *seat) {
+	t.Helper()
+	for now := c.leader(t); now != s; now = c.leader(t) {
+		if err := now.node.Transfer(t.Context(), s.id); err != nil {
+			t.Log(err) // it is tried again
+		}
+	}
+}
+
+// awaitStop waits for a node to stop by itself, and takes it out of the trio.
+func (s *seat) awaitStop(t *testing.T) error {
+	t.Helper()
+	err := <-s.ran
+	must(t, s.port.Close())
+	s.port = nil
+	t.Cleanup(func() { s.node.Close(); s.state.Close() })
+	return err
+}
+
+func TestFaultOfASingleNodeIsRefused(t *testing.T) {
+	m := founded(t)
+	_, err := m.node.Propose(t.Context(), create("ses_1"))
+	must(t, err)
+	m.close(t)
+	loseRow(t, m.dir)
+	m = open(t, m.dir, false)
+	defer m.close(t)
+	if a, err := m.node.Propose(t.Context(), erasure()); err != nil || a.Refusal != string(state.Faulted) {
+		t.Fatalf("%v, %v", a, err)
+	}
+	_, err = m.node.Propose(t.Context(), create("ses_2"))
+	must(t, err)
+	has(t, m.state, "ses_2")
+}
+
+func TestSharedFaultIsRefusedByAll(t *testing.T) {
+	t.Parallel()
+	c := spoilt(t, 0, 1, 2)
+	late := c.others(c.leader(t))[0]
+	late.crash(t)
+	late.port = nil
+	if a, err := c.leader(t).node.Propose(t.Context(), erasure()); err != nil || a.Refusal != string(state.Faulted) {
+		t.Fatalf("%v, %v", a, err)
+	}
+	c.propose(t, c.leader(t))
+	// Those that have agreed still say so after a restart, to a node that comes much later.
+	for _, s := range c.others(late) {
+		s.crash(t)
+		c.open(t, s, cluster.Again)
+	}
+	c.open(t, late, cluster.Again)
+	c.propose(t, c.leader(t))
+	must(t, late.node.Ready(t.Context()))
+	c.same(t)
+}
+
+func TestDamageOfOneNodeStopsIt(t *testing.T) {
+	for name, leader := range map[string]int{"the leader": 0, "a follower": 1} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := spoilt(t, 0)
+			damaged := c.nodes[0]
+			c.lead(t, c.nodes[leader])
+			if a, _ := c.nodes[leader].node.Propose(t.Context(), erasure()); a.GetRefusal() != "" {
+				t.Errorf("the client is told %v", a)
+			}
+			if err := damaged.awaitStop(t); !errors.Is(err, state.ErrUnusable) {
+				t.Errorf("it has stopped with %v", err)
+			}
+			leads := c.leader(t)
+			c.propose(t, leads)
+			must(t, leads.state.View(func(v *state.View) error {
+				if u, err := v.Subject("ten_a", "sub_ses_1"); err != nil || u.ErasedNs == 0 {
+					t.Errorf("the others have not erased the person: %v", err)
+				}
+				return nil
+			}))
+		})
+	}
+}
+
+// With one node away and the other two at odds, nobody knows which is right.
+func TestUndecidedFaultWaits(t *testing.T) {
+	t.Parallel()
+	c := spoilt(t, 0)
+	damaged, sound, away := c.nodes[0], c.nodes[1], c.nodes[2]
+	c.lead(t, sound)
+	away.crash(t)
+	away.port = nil
+	a, err := sound.node.Propose(t.Context(), erasure())
+	must(t, err)
+	c.propose(t, sound)
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	for look := time.Tick(10 * time.Millisecond); damaged.node.UndecidedFault() != a.Index; {
+		select {
+		case <-look:
+		case <-ctx.Done():
+			t.Fatal("it does not say that it waits")
+		}
+	}
+	damaged.crash(t) // it can be stopped meanwhile, and has applied nothing
+	if applied, _ := damaged.state.Applied(); applied >= a.Index {
+		t.Errorf("it has applied entry %d", applied)
+	}
+	c.open(t, damaged, cluster.Again)
+	c.open(t, away, cluster.Again)
+	if err := damaged.awaitStop(t); !errors.Is(err, state.ErrUnusable) {
+		t.Errorf("it has stopped with %v", err)
+	}
+}

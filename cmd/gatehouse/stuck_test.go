@@ -1,0 +1,167 @@
+package main_test
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/appliancetest/crash"
+	commands "gatehouse/store/command"
+	"gatehouse/store/earlier"
+)
+
+// Release 0.3.0 has written this directory, and exits with code 12 on it. A list named its two
+// customers; the hits were cleared, and the second approval is the entry that it cannot apply.
+// It also has a legal hold, a user and a proposal of retention periods.
+const stuckDirectory = "testdata/directory.0.3.0.tar.gz"
+
+// await polls until a condition holds.
+func await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	deadline := time.After(patience)
+	for look := time.Tick(100 * time.Millisecond); !holds(); {
+		select {
+		case <-look:
+		case <-deadline:
+			t.Fatalf("gave up waiting until %s", what)
+		}
+	}
+}
+
+// unstick follows the runbook at a node that has started again: it finalises the upgrade and
+// repeats the refused approval. Both customers must then be enrolled.
+func (s *served) unstick(t *testing.T) {
+	t.Helper()
+	alarmed := func() bool {
+		return strings.Contains(s.as(t, "admin", "status", "--json").stdout, "command_fault")
+	}
+	await(t, "the fault raises an alarm", alarmed)
+	if o := s.as(t, "auditor", "audit", "search", "--action", "command.refused", "--json"); !strings.Contains(o.stdout, `"fault"`) {
+		t.Errorf("the audit log has no event of the fault: %+v", o)
+	}
+	await(t, "the upgrade can be finalised", func() bool { return s.as(t, "admin", "cluster", "finalise").code == 0 })
+	await(t, "the face is repaired", func() bool {
+		return strings.Contains(s.as(t, "auditor", "audit", "search", "--action", "gallery.rebuild", "--json").stdout, "enrolment_repaired")
+	})
+	await(t, "the alarm ends", func() bool { return !alarmed() })
+	open := does[api.Cases](t, s, "staff", "case", "list", "--desk", "compliance").Cases
+	if len(open) != 1 {
+		t.Fatalf("open cases: %+v", open)
+	}
+	s.as(t, "staff", "case", "claim", open[0].Id).code0(t)
+	s.as(t, "staff", "case", "decide", open[0].Id, "--outcome", "approved", "--reason", "not_listed").code0(t)
+	found := does[struct{ Subjects struct{ Candidates []any } }](t, s, "staff", "gallery", "search", obama2, "--purpose", "audit")
+	if len(found.Subjects.Candidates) != 2 {
+		t.Errorf("the customers' face finds %+v", found)
+	}
+	s.as(t, "staff", "gallery", "verify").code0(t)
+}
+
+func TestStuckDirectory(t *testing.T) {
+	t.Parallel()
+	s := &served{dir: t.TempDir()}
+	in := func(name string) string { return filepath.Join(s.dir, name) }
+	if out, err := exec.Command("tar", "-xzf", stuckDirectory, "-C", s.dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	s.Program = crash.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
+	s.endWith(t)
+	s.start(t)
+	s.unstick(t)
+	for _, one := range does[api.Sessions](t, s, "staff", "session", "list").Sessions {
+		s.as(t, "staff", "session", "result", one.Id, "--purpose", "audit").code0(t)
+		s.as(t, "staff", "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
+	}
+	holds, users := does[api.Holds](t, s, "staff", "hold", "list").Holds, does[api.Users](t, s, "admin", "user", "list").Users
+	if len(holds) != 1 || len(users) != 1 || does[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {
+		t.Errorf("holds %+v, users %+v, or the proposal is gone", holds, users)
+	}
+	if !does[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", in("checkpoint")).Consistent {
+		t.Error("the log does not extend that of the release")
+	}
+	s.stop(t)
+}
+
+// Three nodes of 0.3.0 stop at the same entry, and go on under this release.
+func TestStuckCluster(t *testing.T) {
+	t.Parallel()
+	c := formThree(t, release(t, earlier.Version4))
+	first := c.nodes[0]
+	first.enrol(t, "staff", "operator", "reviewer", "compliance")
+	first.enrol(t, "auditor", "auditor")
+	do := func(args ...string) { t.Helper(); first.as(t, "staff", args...).code0(t) }
+	rows := "id,type,name\n"
+	for i, seed := range []string{"7", "15"} {
+		document := filepath.Join(first.dir, seed+".jpg")
+		holder := one[struct{ Fields map[string]any }](t, succeed(t, "specimen", "--portrait", samples+"obama.jpg", "--seed", seed, "--out", document, "--json")).Fields
+		rows += fmt.Sprintf("p-%d,person,%s %s\n", i, holder["given_names"], holder["surname"])
+		selfie := []string{obama2, samples + "obama3.jpg"}[i]
+		s := first.decided(t, "staff", one[shownSession](t, first.as(t, "staff", append([]string{"session", "verify", "--document", document, "--selfie", selfie, "--json"}, consent...)...).stdout))
+		if id := "cas_" + strings.TrimPrefix(s.ID, "ses_"); s.State == "review" { // the second has the face of the first
+			do("case", "claim", id)
+			do("case", "decide", id, "--outcome", "approved", "--reason", "other_on_file")
+		}
+	}
+	list := filepath.Join(first.dir, "own.csv")
+	saved(t, list, []byte(rows))
+	do("lists", "import", list)
+	do("lists", "activate", "own")
+	var cases []api.Case
+	await(t, "both customers have a case", func() bool {
+		cases = does[api.Cases](t, first, "staff", "case", "list", "--desk", "compliance").Cases
+		return len(cases) == 2
+	})
+	staff, err := first.Client(first.key(t, "staff"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, of := range cases {
+		do("case", "claim", of.Id)
+		judged := 0
+		for _, entry := range []string{"p-0", "p-1"} { // one of them is this case's
+			if _, err := staff.JudgeHit(t.Context(), "", of.Id, api.HitJudgement{List: "own", Entry: entry, Judgement: api.JudgementOther}); err == nil {
+				judged++
+			}
+		}
+		if o := first.as(t, "staff", "case", "decide", of.Id, "--outcome", "approved", "--reason", "not_listed"); judged != 1 || (o.code == 0) != (i == 0) {
+			t.Fatalf("%d hits judged; approval %d: %+v", judged, i, o)
+		}
+	}
+	stuck := 0
+	for _, s := range c.nodes { // one may be left without a majority before it learns of the entry
+		if exit := new(exec.ExitError); errors.As(s.Ended(10*time.Second), &exit) && exit.ExitCode() == appliance.ExitHistory {
+			stuck++
+		}
+		s.Kill()
+		s.Node, s.Binary = nil, binary
+	}
+	if stuck == 0 {
+		t.Fatal("no node of the release has stopped")
+	}
+	var started []<-chan error
+	for _, s := range c.nodes {
+		n, ready, err := s.Begin()
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.Node, started = n, append(started, ready)
+	}
+	for _, ready := range started {
+		if err := <-ready; err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.steady()
+	first.unstick(t)
+	c.active(commands.Version)
+	c.serves("after the repair", c.nodes...)
+	for _, s := range c.nodes {
+		s.stop(t)
+	}
+}
