@@ -21,7 +21,7 @@ func (s *Service) Reasons() []Reason {
 		{"confirmed", state.Approved, "The identity was confirmed in another way"},
 		{"other_on_file", state.Approved, "The similar face on file belongs to another person"},
 		{"not_listed", state.Approved, "The screening lists name somebody else"},
-		{"same_on_file", state.Approved, "The person is already on file, rightly under both names or documents"},
+		{sameOnFile, state.Approved, "The person is already on file, rightly under both names or documents"},
 
 		{"other_person", state.Rejected, "The document belongs to another person"},
 		{"document_forged", state.Rejected, "The document is forged or altered"},
@@ -43,6 +43,9 @@ func (s *Service) Reasons() []Reason {
 		{again, Retake, "Another reason"},
 	}
 }
+
+// sameOnFile is the reason that links the customer to the one whose face was found.
+const sameOnFile = "same_on_file"
 
 // again is the reason for any picture; customers are told no more than to take it again.
 const again = "retake"

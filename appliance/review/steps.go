@@ -89,6 +89,11 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 				return nil, err
 			}
 		}
+		if d.Reason == sameOnFile {
+			if p.SameAs, err = s.sessions.Duplicate(row); err != nil {
+				return nil, err
+			}
+		}
 		e := event(c, audit.ReviewDecide, row)
 		if p.Note, err = s.note(e, row, d.Note, audit.Opening{Field: "outcome", Value: d.Outcome}, audit.Opening{Field: "reason", Value: d.Reason}); err != nil {
 			return nil, err

@@ -1596,10 +1596,11 @@ func (x *ReleaseCase) GetSession() string {
 type DecideCase struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Outcome       string                 `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`   // approved, rejected
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`     // a code
-	Note          []byte                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`         // sealed
-	Screened      *Screened              `protobuf:"bytes,5,opt,name=screened,proto3" json:"screened,omitempty"` // of an approval; none: the case has no name that could be screened
+	Outcome       string                 `protobuf:"bytes,2,opt,name=outcome,proto3" json:"outcome,omitempty"`             // approved, rejected
+	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`               // a code
+	Note          []byte                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`                   // sealed
+	Screened      *Screened              `protobuf:"bytes,5,opt,name=screened,proto3" json:"screened,omitempty"`           // of an approval; none: the case has no name that could be screened
+	SameAs        string                 `protobuf:"bytes,6,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"` // of an approval: a subject on file who is the same person
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1667,6 +1668,13 @@ func (x *DecideCase) GetScreened() *Screened {
 		return x.Screened
 	}
 	return nil
+}
+
+func (x *DecideCase) GetSameAs() string {
+	if x != nil {
+		return x.SameAs
+	}
+	return ""
 }
 
 // EnterIdentity records the name, date of birth and document number that the holder of a
@@ -9764,14 +9772,15 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05desks\x18\x02 \x03(\tR\x05desks\"'\n" +
 	"\vReleaseCase\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xa5\x01\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xbe\x01\n" +
 	"\n" +
 	"DecideCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\tR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04note\x18\x04 \x01(\fR\x04note\x127\n" +
-	"\bscreened\x18\x05 \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\"\xdf\x01\n" +
+	"\bscreened\x18\x05 \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\x12\x17\n" +
+	"\asame_as\x18\x06 \x01(\tR\x06sameAs\"\xdf\x01\n" +
 	"\rEnterIdentity\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x1a\n" +
 	"\bidentity\x18\x02 \x01(\fR\bidentity\x12\x14\n" +

@@ -50,6 +50,7 @@ var since = map[any]uint32{
 	audit.ScreeningJudge:           4,
 	"Subject.erased_index":         4,
 	"Tenant.key_ns":                4,
+	"DecideCase.same_as":           5,
 	"DecideCase.screened":          5,
 	"Client.issuer":                5,
 	"User.issuers":                 5,

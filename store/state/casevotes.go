@@ -79,7 +79,31 @@ func (a *apply) decideCase(p *command.DecideCase) error {
 		}
 	}
 	fact(e, "outcome", p.Outcome)
+	if err := a.linkApproved(c, p, e); err != nil {
+		return err
+	}
 	return a.conclude(c, p.Outcome)
+}
+
+// sinceReviewedLinks is the version from which an approval can link its customer to one on file.
+const sinceReviewedLinks = 5
+
+// linkApproved links the customer of an approved case to the person that the reviewer has
+// recognised, so that erasure, export and holds cover both. It links nobody if an approving vote
+// gave another reason, that person was erased meanwhile, or the customer already has links.
+func (a *apply) linkApproved(c *command.Case, p *command.DecideCase, e *command.Event) error {
+	if p.SameAs == "" || !a.knows(sinceReviewedLinks) {
+		return nil
+	}
+	if p.Outcome != Approved {
+		return refuse(Malformed)
+	}
+	disputed := slices.ContainsFunc(Votes(c), func(s *command.Step) bool { return s.Outcome == Approved && s.Reason != p.Reason })
+	if known, err := a.onFile(p.SameAs); err != nil || !known || disputed || len(linked(a, a.Tenant, c.Subject)) > 1 {
+		return err
+	}
+	fact(e, "same_as", p.SameAs)
+	return a.link(c.Subject, p.SameAs)
 }
 
 // keepSecret writes the event of a vote now, as its place in the log is needed, and
