@@ -93,8 +93,7 @@ func (s *Service) identityCommand(ctx context.Context, c access.Caller, row *com
 		}
 		screened := act.Event(c, audit.ScreeningPerform, "session", row.Session)
 		screened.Subject, screened.Facts = row.Subject, map[string]string{"case": state.CaseID(row.Session)}
-		found.Describe(screened)
-		if err := s.sessions.Commit(screened, u, row.Tenant, name); err != nil {
+		if err := s.sessions.Commit(screened, u, row.Tenant, found.Describe(screened), name); err != nil {
 			return nil, nil, err
 		}
 		events = append(events, screened)

@@ -429,7 +429,10 @@ func (r *repetition) raise(ctx context.Context, hits []found) error {
 		}
 		e := act.Event(r.caller, audit.ScreeningPerform, "session", f.session)
 		e.Subject, e.Facts = f.subject, map[string]string{}
-		(&Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}}).Describe(e)
+		entries := (&Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}}).Describe(e)
+		if err := r.s.Commit(e, f.key, r.caller.Tenant, entries); err != nil {
+			return err
+		}
 		p.Raised, events = append(p.Raised, one), append(events, e)
 	}
 	switch err := r.tell(ctx, p, events...); {
@@ -477,7 +480,7 @@ func (r *repetition) withdraw(ctx context.Context, entries []list.Entry) error {
 				continue
 			}
 			e := act.Event(r.caller, audit.ScreeningRepeat, "session", h.Session)
-			e.Reason, e.Facts = "withdrawn", map[string]string{"list": h.List, "entry": h.Entry}
+			e.Reason, e.Facts = "withdrawn", map[string]string{"list": h.List}
 			switch err := r.tell(ctx, &command.RepeatScreening{Withdrawn: []*command.Raised{{Session: h.Session, Entry: h.Entry}}}, e); {
 			case err == nil:
 				r.withdrawn++

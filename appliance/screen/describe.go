@@ -17,14 +17,21 @@ import (
 	"gatehouse/store/command"
 )
 
-// Describe a comparison in its event: the lists and the hits, and nobody's name.
-func (r *Result) Describe(e *command.Event) {
+// Describe records the lists and hits of a comparison in its event. An entry's id leads to a
+// name, so an event about a subject omits it: the caller commits to the returned ids under the
+// subject's key, and erasure destroys them.
+func (r *Result) Describe(e *command.Event) (entries audit.Opening) {
+	var ids []string
 	for _, l := range r.Lists {
 		e.Facts["list_"+l.List] = l.Version
 	}
 	e.Facts["hits"] = strconv.Itoa(len(r.Hits))
 	for i, h := range r.Hits {
-		fact := fmt.Sprintf("%s %s score %.3f", h.List, h.Entry, h.Score)
+		entry := h.Entry
+		if e.Subject != "" {
+			ids, entry = append(ids, entry), "-"
+		}
+		fact := fmt.Sprintf("%s %s score %.3f", h.List, entry, h.Score)
 		if h.Judged != "" {
 			fact += " judged " + h.Judged
 		}
@@ -33,6 +40,7 @@ func (r *Result) Describe(e *command.Event) {
 	if len(r.Hits) > 0 {
 		e.Models = []string{"matcher@" + r.Hits[0].Matcher}
 	}
+	return audit.Opening{Field: "entries", Value: strings.Join(ids, "\n")}
 }
 
 // Question about a name that is of nobody on file.

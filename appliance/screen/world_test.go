@@ -155,9 +155,15 @@ func (w *world) customer(id string, q *match.Query) {
 // person on file.
 func (w *world) person(id string) {
 	w.t.Helper()
+	var row *command.Tenant
+	must(w.t, w.state.View(func(v *state.View) (err error) { row, err = v.Tenant(bank); return err }))
+	t, err := w.keys.Tenant(bank, row.Key)
+	must(w.t, err)
+	_, key, err := t.NewSubject("sub_" + id)
+	must(w.t, err)
 	w.do(command.Type_CREATE_SESSION, bank, &command.CreateSession{
 		Session: &command.Session{Id: "ses_" + id, Tenant: bank, Kind: "identity", CreatedNs: 1, ExpiresNs: w.clock().Add(time.Hour).UnixNano(), TtlNs: int64(time.Hour)},
-		Subject: &command.Subject{Id: "sub_" + id, Tenant: bank, Key: []byte("wrapped"), CreatedNs: 1}})
+		Subject: &command.Subject{Id: "sub_" + id, Tenant: bank, Key: key, CreatedNs: 1}})
 }
 
 // file of the importers' samples.

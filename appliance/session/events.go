@@ -83,9 +83,9 @@ func (s *Service) events(c access.Caller, u *keys.Subject, row *command.Session,
 	if r.Screening != nil {
 		screened := make(audit.ScreeningPerform)
 		signals(screened, r.Signals)
-		r.Screening.Describe(screened)
+		entries := r.Screening.Describe(screened)
 		name := audit.Opening{Field: "name", Value: slices.Concat(r.Screening.Names, []string{""})[0]}
-		if err := s.Commit(screened, u, row.Tenant, name); err != nil {
+		if err := s.Commit(screened, u, row.Tenant, entries, name); err != nil {
 			return nil, err
 		}
 		all = append(all, screened)
