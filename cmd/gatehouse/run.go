@@ -80,9 +80,10 @@ their limit (rsyslog: maxMessageSize), or add max=BYTES to get a summary of each
 that is longer.
 
 Faces: only a person who was approved is enrolled as a customer. The faces of the
-others are kept for --applicant-days, so that a face that is tried with one document
-after another goes to review (duplicate.attempts). Start every node of a cluster with
-the same values of --applicant-days and --applicant-documents.
+others are kept for --applicant-days, or until their case is decided if that is later,
+so that a face that is tried with one document after another goes to review
+(duplicate.attempts). Start every node of a cluster with the same values of
+--applicant-days and --applicant-documents.
 
 Webhooks ('gatehouse help webhook add') are sent only to private networks (10.0.0.0/8,
 172.16.0.0/12, 192.168.0.0/16, fc00::/7), or to exactly those that --webhook-allow

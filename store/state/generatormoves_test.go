@@ -209,7 +209,9 @@ func (g *generator) caseMove() {
 	default:
 		c := g.vote(s.Id, who, oneOf(g, state.Approved, state.Approved, state.Rejected))
 		p := decoded[command.DecideCase](g.t, c)
-		p.Screened = g.screened()
+		if p.Screened = g.screened(); p.Outcome == state.Approved && g.oneIn(3) {
+			p.SameAs = g.pick(state.Approved).Subject
+		}
 		g.stepAbout(s, g.with(c, p, s.Id, s.Subject))
 	}
 }

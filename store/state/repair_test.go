@@ -287,3 +287,36 @@ func TestRestoreKeepsTheHoldOfSomebodyLinkedSince(t *testing.T) {
 		}
 	}
 }
+
+// A name that a reviewer has typed may hit another list, of which the state knows nothing.
+func TestWithdrawalApprovesNobodyWhoseIdentityWasTyped(t *testing.T) {
+	w := twoCustomers(t, 5)
+	w.ok(w.hits("ses_1", ""))
+	w.ok(w.claim("ses_1", "cli_admin"))
+	w.ok(w.command(command.Type_ENTER_IDENTITY, "ten_a", &command.EnterIdentity{Session: "ses_1", Identity: []byte("sealed"), Typed: []byte("sealed"),
+		Screened: &command.Screened{Versions: []string{"lst_1"}}}))
+	w.ok(w.hits("", "ses_1"))
+	w.expect("after the withdrawal", "ses_2", "ses_1")
+}
+
+// The erasure of a linked subject cannot be stopped, so a hold on it would promise too much.
+func TestNoHoldDuringAnErasureInParts(t *testing.T) {
+	w := foundedAt(t, 5)
+	w.decidedAs("ses_1", state.Approved)
+	for _, id := range []string{"ses_2", "ses_3"} {
+		w.collected(id)
+		w.ok(w.submit(id))
+		c := w.complete(id, 1, state.Approved)
+		p := decoded[command.Complete](t, c)
+		p.SameAs = "sub_ses_1"
+		w.ok(w.with(c, p, id, "sub_"+id))
+	}
+	w.s.SetBudget(16)
+	w.ok(w.erase("sub_ses_1"))
+	if w.subject("sub_ses_3").ErasedNs != 0 {
+		t.Fatal("one entry has erased all")
+	}
+	if a := w.do(w.hold("sub_ses_3", 0)); a.Refusal != string(state.SubjectErased) {
+		t.Errorf("%v", a)
+	}
+}
