@@ -156,10 +156,11 @@ func (v *visit) shownWith(p *ui.Case, s *session.Session, c *review.Case) error 
 	numbered, beside := len(p.Pictures)+len(p.Earlier), map[string]bool{} // a person once, however many sessions there were
 	for _, list := range []struct {
 		name  string
-		found *verify.Search
-	}{{"On the blocklist", &seen.Likeness.Blocklist}, {"On file as a customer", &seen.Likeness.Subjects}} {
+		found []verify.Candidate
+	}{{"On the blocklist", seen.Likeness.Blocklist.Candidates}, {"On file as a customer", seen.Likeness.Subjects.Candidates},
+		{"Earlier attempt, not approved", seen.Likeness.EarlierAttempts()}} {
 		shown := 0
-		for _, one := range list.found.Candidates {
+		for _, one := range list.found {
 			if shown == othersShown {
 				break
 			}

@@ -74,7 +74,7 @@ func (v *visit) inMyCases(of string) (bool, error) {
 		if seen.Likeness == nil {
 			continue
 		}
-		if slices.ContainsFunc(seen.Likeness.Subjects.Candidates, func(o verify.Candidate) bool { return o.ID == of }) {
+		if slices.ContainsFunc(slices.Concat(seen.Likeness.Subjects.Candidates, seen.Likeness.EarlierAttempts()), func(o verify.Candidate) bool { return o.ID == of }) {
 			return true, nil
 		}
 		for _, o := range seen.Likeness.Blocklist.Candidates {

@@ -58,6 +58,13 @@ func shown(row *command.Case, now int64) *Case {
 		c.Voter = votes[slices.IndexFunc(votes, secret)].By.GetId()
 	}
 	row.Steps = slices.DeleteFunc(row.Steps, secret)
+	var reasons []string // 0.2.0 repeated a reason for each rule that gave it
+	for _, r := range row.Reasons {
+		if !slices.Contains(reasons, r) {
+			reasons = append(reasons, r)
+		}
+	}
+	row.Reasons = reasons
 	if row.LeaseNs <= now {
 		row.Holder, row.LeaseNs = nil, 0
 	}

@@ -2,6 +2,7 @@ package session
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 	"time"
 
@@ -66,4 +67,29 @@ func (a Attempts) count(f *identify.Found, own []byte) {
 		}
 	}
 	f.Documents, f.MaxDocuments = len(all), a.Documents
+}
+
+// countDocuments is Attempts.count, except that a second document is too many for a face whose
+// earlier case has gone to compliance or was reopened. A screening hit makes a customer an
+// applicant: otherwise being listed would let them pass under another name.
+func (s *Service) countDocuments(row *command.Session, f *identify.Found, own []byte) error {
+	s.Attempts.count(f, own)
+	if f.Applicants == nil {
+		return nil
+	}
+	return s.State.View(func(v *state.View) error {
+		for _, other := range f.Applicants.Candidates {
+			if other.ID == row.Id || len(own) > 0 && bytes.Equal(other.Document, own) {
+				continue
+			}
+			c, err := v.Case(row.Tenant, other.ID)
+			if err != nil && !errors.Is(err, state.ErrNotFound) {
+				return err
+			}
+			if c.GetDesk() == state.DeskCompliance || slices.ContainsFunc(c.GetSteps(), func(s *command.Step) bool { return s.Action == state.StepReopen }) {
+				f.Documents, f.MaxDocuments = max(f.Documents, 2), 2
+			}
+		}
+		return nil
+	})
 }

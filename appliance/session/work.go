@@ -162,7 +162,9 @@ func (s *Service) decide(ctx context.Context, c access.Caller, row *command.Sess
 				return err
 			}
 		}
-		s.Attempts.count(found, document)
+		if err := s.countDocuments(row, found, document); err != nil {
+			return err
+		}
 		found.Ambiguous = row.Ambiguous
 		r, by, err := s.decided(ctx, row, m, &found.Likeness)
 		if err != nil {

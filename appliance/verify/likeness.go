@@ -25,6 +25,15 @@ type Likeness struct {
 	Ambiguous bool `json:"ambiguous,omitempty"`
 }
 
+// EarlierAttempts returns the applicants with this face if it has come with too many documents,
+// so that a reviewer can compare them.
+func (l *Likeness) EarlierAttempts() []Candidate {
+	if l.Applicants == nil || l.Documents < l.MaxDocuments {
+		return nil
+	}
+	return l.Applicants.Candidates
+}
+
 // Search of one list, open set: who is below the threshold is nobody.
 type Search struct {
 	Compared int `json:"compared"` // templates
