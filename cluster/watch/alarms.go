@@ -22,6 +22,9 @@ func (a *alarms) set(k Kind, on bool, detail string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if _, was := a.on[k]; was == on {
+		if on { // it is told once, but whoever asks gets the latest detail
+			a.on[k] = Alarm{Kind: k, Detail: detail}
+		}
 		return
 	}
 	alarm := Alarm{Kind: k, Ended: !on}

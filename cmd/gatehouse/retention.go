@@ -183,7 +183,8 @@ func describeRetention(r *api.Retention) string {
 		line(&w, "proposed", describePeriods(&p.Periods))
 		line(&w, "by", fmt.Sprintf("%s, %s", p.ProposedBy, clock(p.ProposedAt)))
 		if p.ApprovedBy == nil {
-			line(&w, "waits for", "another person: 'gatehouse retention approve'")
+			line(&w, "waits for", fmt.Sprintf("another person: 'gatehouse retention approve --pictures %dm --templates %dm --results %dm'",
+				p.Periods.Pictures, p.Periods.Templates, p.Periods.Results))
 		} else {
 			line(&w, "approved by", *p.ApprovedBy)
 			line(&w, "takes effect", clock(or(p.EffectiveAt, time.Time{})))

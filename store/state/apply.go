@@ -70,7 +70,13 @@ func (a *apply) run(payload proto.Message) error {
 	if now := a.ProposedAtNs; now > int64(number64(a, metaTime)) {
 		a.put(meta, metaTime, binary.BigEndian.AppendUint64(nil, uint64(now)))
 	}
-	return a.remember()
+	if err := a.remember(); err != nil {
+		return err
+	}
+	if a.Type == command.Type_FINALISE { // only now: the request's record has no id in earlier releases
+		a.answer.Id = VersionID
+	}
+	return nil
 }
 
 // knows tells whether all members know what came with a version of the commands.
@@ -123,7 +129,6 @@ func (a *apply) dispatch(payload proto.Message) error {
 	case *command.EraseSubject:
 		return a.eraseSubject(p)
 	case *command.Finalise:
-		a.answer.Id = VersionID
 		return a.finalise(p)
 	case *command.RenewCode:
 		return a.renewCode(p)

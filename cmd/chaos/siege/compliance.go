@@ -198,16 +198,12 @@ func (o officer) onboard(ctx context.Context, key string) (s *api.Session, err e
 		if err != nil {
 			return err
 		}
-		var holder struct {
-			Surname string `json:"surname"`
-			Given   string `json:"given_names"`
-			Birth   struct{ ISO string }
-		}
+		var holder map[string]struct{ Value string }
 		b, err := json.Marshal(r.Document["fields"])
-		if err := errors.Join(err, json.Unmarshal(b, &holder)); err != nil {
-			return err
+		if err := errors.Join(err, json.Unmarshal(b, &holder)); err != nil || holder["surname"].Value == "" {
+			return fmt.Errorf("%w: the result has no name: %s: %v", errBroken, b, err)
 		}
-		o.entries = append(o.entries, fmt.Sprintf("%s,person,%s %s,%s\n", key, holder.Given, holder.Surname, holder.Birth.ISO))
+		o.entries = append(o.entries, fmt.Sprintf("%s,person,%s %s,%s\n", key, holder["given_names"].Value, holder["surname"].Value, holder["birth"].Value))
 		return nil
 	})
 	return s, err
