@@ -39,6 +39,7 @@ func (b *bound) pass() {
 			if b.refuses(r) {
 				continue
 			}
+			limitCommit(r)
 			select {
 			case b.in <- r:
 			case <-b.done:
@@ -47,6 +48,16 @@ func (b *bound) pass() {
 		case <-b.done:
 			return
 		}
+	}
+}
+
+// limitCommit lowers a request's commit index to the last entry that the request vouches for, as
+// figure 2 of the Raft paper demands. hashicorp/raft 1.7.3 limits it to the follower's last entry
+// instead. A new leader that retries its first, empty request sends a commit index beyond it, and
+// the former leader would then apply the uncommitted entries that only it has.
+func limitCommit(rpc raft.RPC) {
+	if r, ok := rpc.Command.(*raft.AppendEntriesRequest); ok {
+		r.LeaderCommitIndex = min(r.LeaderCommitIndex, end(r).Index)
 	}
 }
 

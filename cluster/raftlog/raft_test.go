@@ -82,6 +82,15 @@ type member struct {
 	network   *raft.InmemTransport
 }
 
+// limited is a transport with the correction of cluster's limitCommit. Without it, a former leader
+// sometimes applies the entries that only it has.
+type limited struct{ *raft.InmemTransport }
+
+func (l limited) AppendEntries(id raft.ServerID, to raft.ServerAddress, r *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
+	r.LeaderCommitIndex = min(r.LeaderCommitIndex, r.PrevLogEntry+uint64(len(r.Entries)))
+	return l.InmemTransport.AppendEntries(id, to, r, a)
+}
+
 func newMember(t *testing.T, id raft.ServerID) *member {
 	return &member{id: id, dir: t.TempDir(), votes: raft.NewInmemStore(), snapshots: raft.NewInmemSnapshotStore()}
 }
@@ -98,7 +107,7 @@ func (m *member) start(t *testing.T) {
 	c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout, c.CommitTimeout = 2*time.Second, 2*time.Second, 2*time.Second, 5*time.Millisecond
 	c.TrailingLogs, c.SnapshotThreshold, c.SnapshotInterval = 100, 1<<40, time.Hour // the test takes them
 	var err error
-	m.Raft, err = raft.NewRaft(c, m.state, m.log, m.votes, m.snapshots, m.network)
+	m.Raft, err = raft.NewRaft(c, m.state, m.log, m.votes, m.snapshots, limited{m.network})
 	ok(t, err)
 	t.Cleanup(func() { m.Shutdown().Error() })
 }
