@@ -145,7 +145,9 @@ func (c *three) administers(s *served) {
 	do("admin", "client", "revoke", of.Client.ID)
 	face := does[made](c.T, s, "office", "blocklist", "add", biden, "--reason-file", s.secretFile(c.T, "reason", "stolen\n"))
 	do("office", "blocklist", "remove", face.ID, "--reason", "error", "--yes")
-	do("office", "subject", "erase", s.verify(c.T, "office").Subject, "--reason", "subject_request", "--yes")
+	// Without a reference of its own, the person would be linked to the others with this face.
+	person := s.verify(c.T, "office", "--subject-ref-file", s.secretFile(c.T, "reference", "erased at "+name+"\n"))
+	do("office", "subject", "erase", person.Subject, "--reason", "subject_request", "--yes")
 	do("admin", "cluster", "drain", "server-2")
 	do("admin", "cluster", "drain", "server-2", "--undo")
 	do("admin", "audit", "rotate-key")
