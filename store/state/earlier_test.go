@@ -115,7 +115,7 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 			r.compare(t, name, log)
 		}
 		for n := range command.Type_name {
-			if typ := command.Type(n); typ != command.Type_NONE && command.Since(typ) <= r.version && !r.tried[typ] {
+			if typ := command.Type(n); typ != command.Type_NONE && command.Since(typ) <= r.version && !r.tried[typ] && !testing.Short() {
 				t.Errorf("%v was not tried", typ)
 			}
 		}
@@ -129,7 +129,11 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 		}
 		logs[d.name] = w.log
 	}
-	for seed := range uint64(60) {
+	stories := uint64(60)
+	if testing.Short() {
+		stories = 2 // too few to have every type
+	}
+	for seed := range stories {
 		g := newGenerator(t, seed)
 		g.s.SetBudget(4096) // the release has no other
 		g.lenient, g.noRestore = true, true

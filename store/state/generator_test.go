@@ -347,6 +347,9 @@ func TestGenerator(t *testing.T) {
 	var seeds, steps, failures atomic.Uint64
 	accepted := map[command.Type]int{}
 	runs := uint64(*generatorSteps+stepsPerRun-1) / stepsPerRun
+	if testing.Short() {
+		runs = 1
+	}
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
@@ -387,6 +390,9 @@ func TestGenerator(t *testing.T) {
 // Version 4 is the state machine without its corrections. The generator must find each of the
 // defects that stopped 0.3.0 there, or its silence under the newest version means little.
 func TestGeneratorFindsTheDefectsOfVersion4(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it takes minutes under the race detector")
+	}
 	missing := map[string]*regexp.Regexp{
 		"A, two applicants get one number":           regexp.MustCompile(`its enrolment \d{19} is missing or another's`),
 		"B, two customers get one number":            regexp.MustCompile(`its enrolment \d{1,4} is missing or another's`),
