@@ -40,7 +40,9 @@ func TestNothingBeforeAllIsLoaded(t *testing.T) {
 		if err == nil && (len(f.Subjects.Candidates) == 0 || f.Subjects.Compared != 4000) || err != nil && !errors.Is(err, identify.ErrLoading) {
 			t.Fatalf("half a gallery answers: %+v, %v", f, err)
 		}
-		if _, err := k.Lane(home); err != nil && !errors.Is(err, identify.ErrLoading) {
+		if leave, err := k.Lane(home); err == nil { // the tenant can be ready before the node is
+			leave()
+		} else if !errors.Is(err, identify.ErrLoading) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Millisecond)
