@@ -1,0 +1,165 @@
+package state_test
+
+import (
+	"crypto/sha256"
+	"time"
+
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// The generator's moves of administrators: policies, webhooks, users, keys and members.
+
+func (g *generator) policyMove() {
+	kind := oneOf(g, state.Rules, state.Settings, state.Settings)
+	switch {
+	case g.standing(kind).Waiting != nil:
+		g.step(g.asStaff(g.settlePolicy(kind, !g.oneIn(4))))
+	case g.oneIn(4):
+		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Undo: g.oneIn(2), Number: uint64(g.r.IntN(3))})))
+	default:
+		p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash(g.name("policy")), Second: g.oneIn(2), Without: oneOf(g, nil, []string{"own"})}
+		p.CoolingOffHours, p.RefuseSameCreator = oneOf[uint32](g, 0, 48), g.oneIn(5)
+		if g.oneIn(3) {
+			p.Webhooks = &command.Webhooks{All: []*command.Webhook{decoded[command.AddWebhook](g.t, g.addWebhook(g.name("whk"))).Webhook}}
+		}
+		g.step(g.asStaff(g.changePolicy(kind, &command.ChangePolicy{Policy: p})))
+	}
+}
+
+func (g *generator) webhookMove() {
+	var all []*command.Webhook
+	g.view(func(v *state.View) { all, _ = v.Webhooks("ten_a") })
+	if len(all) == 0 || g.oneIn(8) {
+		g.step(g.addWebhook(g.name("whk")))
+		return
+	}
+	id := oneOf(g, all...).Id
+	switch g.r.IntN(6) {
+	case 0:
+		g.step(g.command(command.Type_REMOVE_WEBHOOK, "ten_a", &command.RemoveWebhook{Webhook: id}))
+	case 1:
+		g.step(g.command(command.Type_CHANGE_WEBHOOK, "ten_a", oneOf(g, &command.ChangeWebhook{Webhook: id, Url: "https://other.test/hook"},
+			&command.ChangeWebhook{Webhook: id, Secret: []byte("sealed")}, &command.ChangeWebhook{Webhook: id, Drop: true})))
+	case 2:
+		g.step(g.resend(id))
+	default:
+		first := g.backlog(id).GetNext() - min(3, g.backlog(id).GetNext())
+		g.step(g.settleNotices(id, oneOf(g, "", "timeout"), first, first+1, first+2))
+	}
+}
+
+func (g *generator) userMove() {
+	id, cookie := oneOf(g, "usr_1", "usr_2"), g.r.IntN(3)
+	switch g.r.IntN(7) {
+	case 0:
+		g.step(g.save(id, func(p *command.SaveUser) { p.User.Login, p.EndLogins = hash(oneOf(g, "anna", "ben")), g.oneIn(2) }))
+	case 1:
+		g.step(g.command(command.Type_END_LOGINS, "ten_a", &command.EndLogins{User: id, Secret: oneOf(g, nil, cookieHash(cookie))}))
+	case 2:
+		g.step(g.seen(id, cookie))
+	case 3:
+		g.step(g.command(command.Type_SLOW_SIGNIN, "ten_a", &command.SlowSignin{Name: hash(id), UntilNs: g.now + int64(time.Minute)}))
+	case 4:
+		g.step(g.command(command.Type_SET_PROVIDER, "ten_a", &command.SetProvider{
+			Provider: oneOf(g, nil, &command.Provider{Tenant: "ten_a", Issuer: "https://idp.test", Client: "gatehouse", CreatedNs: g.now})}))
+	default:
+		g.step(g.logIn(id, cookie))
+	}
+}
+
+func (g *generator) keyMove() {
+	switch g.r.IntN(5) {
+	case 0:
+		g.step(g.command(command.Type_ROTATE_KEYS, "", &command.RotateKeys{}))
+	case 1:
+		p := &command.Reseal{}
+		g.view(func(v *state.View) {
+			for _, table := range []string{"tenants", "users", "webhooks", "policies"} {
+				keys, rows := v.Sealed(table, "ten_a")
+				for i, row := range rows {
+					sum := sha256.Sum256(row)
+					p.Rows = append(p.Rows, &command.Resealed{Table: table, Key: keys[i], Before: sum[:], Row: row})
+				}
+			}
+		})
+		g.step(g.command(command.Type_RESEAL, "", p))
+	default:
+		g.renewKeys()
+	}
+}
+
+// renewKeys does the next part of what makes erasures final: it begins a renewal, or finishes
+// the one under way and has every node wipe its disk.
+func (g *generator) renewKeys() {
+	var renewal *command.Renewal
+	var owed []*command.Shards
+	var outdated []keys.Wrapped
+	g.view(func(v *state.View) {
+		renewal, _ = v.Renewal()
+		owed, _, _ = v.Owed()
+		outdated, _, _ = v.Outdated("ten_a", "")
+		for _, s := range owed {
+			for i, shard := range s.Shards {
+				s.Epochs[i] = v.OldShards(tenant("ten_a"), g.now+day).Epochs[shard] + 1
+			}
+		}
+	})
+	if renewal == nil {
+		g.step(g.command(command.Type_RENEW_SHARDS, "", &command.RenewShards{Renewal: &command.Renewal{Shards: owed}}))
+	} else {
+		p := &command.RewrapSubjects{Renewal: renewal.Id, Tenant: "ten_a"}
+		for _, u := range outdated {
+			p.Subjects = append(p.Subjects, &command.Rewrapped{Id: u.Subject, Key: wrapped(g.shardEpoch(u.Subject))})
+		}
+		g.step(g.command(command.Type_REWRAP_SUBJECTS, "", p))
+		g.step(g.endRenewal(renewal.Id))
+	}
+	for _, node := range append(g.present(), "nod_a") {
+		g.step(g.wiped(node, uint64(len(g.log))))
+	}
+}
+
+func (g *generator) clusterMove() {
+	switch g.r.IntN(10) {
+	case 0:
+		g.step(g.cosign("ten_a", 1+uint64(g.r.IntN(3)), g.name("witness")))
+	case 1:
+		g.step(g.command(command.Type_SET_BACKUP, "", &command.SetBackup{Backup: &command.Backup{Target: "/backup", Keys: "/keys", Key: []byte("sealed"), Receiver: []byte("public")}}))
+	case 2:
+		g.step(g.authority("certificate", "sealed key"))
+	case 5:
+		g.step(g.removeMember(oneOf(g, append(g.present(), "nod_none")...)))
+	case 3, 4:
+		invitation, m := "", member(g.name("nod"))
+		if m.Commands = uint32(g.version()); len(g.present()) > 0 {
+			invitation = g.name("inv")
+			g.step(g.invite(invitation, time.Hour, ""))
+		}
+		g.step(g.join(invitation, m))
+	default:
+		g.step(g.members.step(g.world, g.r))
+	}
+}
+
+func (g *generator) newEpoch() {
+	var epoch uint64
+	g.view(func(v *state.View) { epoch = v.Epoch() })
+	g.step(g.startEpoch(epoch + 1))
+}
+
+func (g *generator) tenantMove() {
+	switch g.r.IntN(4) {
+	case 0:
+		g.step(g.quota(&command.Quota{PerMinute: oneOf[uint64](g, 0, 20), Reserved: uint64(g.r.IntN(100))}))
+	case 1:
+		g.step(g.command(command.Type_RECORD, oneOf(g, "", "ten_a", "ten_b"), nil))
+	case 2:
+		g.newEpoch()
+	default:
+		id := g.name("cli")
+		g.step(g.asStaff(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)})))
+		g.step(g.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: id}))
+	}
+}
