@@ -22,6 +22,9 @@ func (a *apply) link(subject, other string) error {
 	if err != nil {
 		return corrupt(subjects, key(a.Tenant, subject), err)
 	}
+	if a.corrected && a.erased(u) { // an erasure in parts has not reached its session yet
+		return refuse(SubjectErased)
+	}
 	if subject == other || u.Person != "" || len(linked(a, a.Tenant, subject)) > 1 { // who is new has nobody yet
 		return refuse(Malformed)
 	}
@@ -76,7 +79,8 @@ func (c *check) links(tenant string) error {
 		parts := split(k, 3)
 		first, other := peek[command.Subject](c, subjects, tenant, parts[1]), peek[command.Subject](c, subjects, tenant, parts[2])
 		ok := first != nil && first.Person == "" && other.GetPerson() == parts[1]
-		if ok && (first.ErasedNs != 0) != (other.ErasedNs != 0) { // not for long
+		// The reverse is harmless, and version 4 can leave it: a subject linked while it was being erased.
+		if ok && first.ErasedNs != 0 && other.ErasedNs == 0 { // not for long
 			ok = c.get(deadlines, stillErased(first)) != nil
 		}
 		return c.expect(ok, "subject", where(links, k), "a link to somebody who is not on file, or is somebody else")

@@ -320,3 +320,19 @@ func TestNoHoldDuringAnErasureInParts(t *testing.T) {
 		t.Errorf("%v", a)
 	}
 }
+
+func TestNoLinkDuringAnErasureInParts(t *testing.T) {
+	w := foundedAt(t, 5)
+	w.decidedAs("ses_1", state.Approved)
+	w.ok(w.create("ses_0", "sub_ses_2", ""))
+	w.collected("ses_2")
+	w.ok(w.submit("ses_2"))
+	w.s.SetBudget(16)
+	w.ok(w.erase("sub_ses_2")) // the entry has room for ses_0 only
+	c := w.complete("ses_2", 1, state.Approved)
+	p := decoded[command.Complete](t, c)
+	p.SameAs = "sub_ses_1"
+	if a := w.do(w.with(c, p, "ses_2", "sub_ses_2")); a.Refusal != string(state.SubjectErased) {
+		t.Errorf("%v", a)
+	}
+}
