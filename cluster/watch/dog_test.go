@@ -147,7 +147,7 @@ func TestALeaderWhoseDiskStallsHandsOver(t *testing.T) {
 			t.Fatalf("handed over at %v to %v, fatal %v", n.handed, n.to, n.fatal)
 		}
 		between(t, "handed over", n.handed[0], 4*time.Second, 4250*time.Millisecond)
-		if got := d.Alarms(); len(got) != 1 || got[0].Kind != watch.Stalled || !strings.HasPrefix(got[0].Detail, "a write takes 4") {
+		if got := d.Alarms(); len(got) != 1 || got[0].Kind != watch.Stalled || !strings.HasPrefix(got[0].Detail, "a write takes 10") { // the latest measurement
 			t.Errorf("alarms %v", got)
 		}
 		n.set(func() { n.began = time.Time{} })
