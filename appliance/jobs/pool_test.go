@@ -23,6 +23,13 @@ type bench struct {
 	failed  chan jobs.Job
 	stop    func()
 	dir     string
+	ends    sync.Map // by session: see end
+}
+
+// end returns the channel that ends one particular job when it is closed.
+func (b *bench) end(j jobs.Job) chan struct{} {
+	c, _ := b.ends.LoadOrStore(j.Session, make(chan struct{}))
+	return c.(chan struct{})
 }
 
 func start(t *testing.T, workers, limit int) *bench {
@@ -34,6 +41,8 @@ func start(t *testing.T, workers, limit int) *bench {
 			select {
 			case err := <-b.answer:
 				return err
+			case <-b.end(j):
+				return nil
 			case <-ctx.Done():
 				return ctx.Err()
 			}
@@ -357,13 +366,15 @@ func TestTenantsInTurn(t *testing.T) {
 	}
 	b.Resume()
 	served := map[string]int{}
-	for range 8 {
-		served[b.next(t).Tenant]++
+	var started []jobs.Job
+	for i := range 8 {
+		started = append(started, b.next(t))
+		served[started[i].Tenant]++
 		if len(served) == 2 && served["few"] < 4 && (served["crowd"] > served["few"]+1 || served["few"] > served["crowd"]+1) {
 			t.Errorf("not in turn: %v", served)
 		}
-		if served["crowd"]+served["few"] > 1 {
-			b.answer <- nil
+		if i > 0 { // the oldest ends: answer would reach whichever worker waits first
+			close(b.end(started[i-1]))
 		}
 	}
 	if served["few"] != 4 {

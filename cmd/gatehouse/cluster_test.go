@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest/crash"
 	"gatehouse/appliance/member"
 )
@@ -130,6 +131,7 @@ type shownCluster struct {
 type shownMember struct {
 	Node, Name, Address, Role string
 	Up, Draining              bool
+	AppliedIndex              int64 `json:"applied_index"`
 }
 
 // member of a name, as the node knows it.
@@ -393,6 +395,10 @@ func TestTwoNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.until(t, "server-2", "up at "+fresh, func(m *shownMember) bool { return m.Up && m.Address == fresh })
+	// It learns of its removal from the log, which the leader sends again only after a pause.
+	s.enrol(t, "marker", "monitor")
+	written := one[api.Status](t, s.as(t, "admin", "status", "--json").stdout).AppliedIndex
+	s.until(t, "server-2", "caught up", func(m *shownMember) bool { return m.AppliedIndex >= written })
 
 	s.as(t, "admin", "cluster", "remove", "server-1", "--json").fails(t, 3, "", "the only node with a vote")
 	s.as(t, "admin", "cluster", "transfer", "server-1", "--json").fails(t, 3, "", "it is already the leader")
