@@ -27,14 +27,14 @@ var mayImport = map[string][]string{
 	"appliance/base":        {"engine/picture/format", "store"},
 	"appliance/kyc":         {"appliance/base", "cluster", "engine", "store"},
 	"appliance/account":     {"appliance/base", "cluster", "store"},
-	"appliance/ops":         {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui/printable"},
+	"appliance/ops":         {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui/printable", "ui/document"},
 	"appliance/web":         {"appliance/ops", "appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui"},
 	"appliance/offline":     {"appliance/ops", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/diagnostics": {"appliance/offline", "appliance/client", "appliance/api", "engine", "store", "ui/printable"},
 	// The tools of a workstation, which no part of a node may import: one of them downloads models.
 	"appliance/workstation": {"appliance/base/strictyaml", "engine", "ui/printable"},
 	"appliance": {"appliance/offline", "appliance/web", "appliance/ops", "appliance/account", "appliance/kyc",
-		"appliance/base", "cluster", "engine", "store"},
+		"appliance/base", "cluster", "engine", "store", "ui/document"},
 	"appliance/appliancetest": {"appliance", "engine", "store"}, // starts a node for tests
 
 	"engine/enginetest": {"engine"},

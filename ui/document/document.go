@@ -1,0 +1,119 @@
+// Package document renders reports for readers outside the bank, as PDF and as one self-contained HTML file.
+//
+// A Document says what a report contains, not how it looks. Every string in it is plain text: markup has no
+// effect, a line feed starts a new line, and control characters and bidi overrides are shown by their code points.
+package document
+
+import "time"
+
+// Document is a report.
+type Document struct {
+	// Title heads the first page and names the file in a viewer. Subtitle stands below it.
+	Title, Subtitle string
+	// Issuer is the organisation that hands the document over. It stands in the header of every page.
+	Issuer string
+	// Reference identifies the document in the header of every page, such as the id of a session.
+	Reference string
+	// Footer stands beside the page number, such as "Confidential: contains personal data".
+	Footer string
+	// Language is a BCP 47 tag. The default is "en".
+	Language string
+	// Created is the date in the file's metadata.
+	Created time.Time
+	// Summary stands between the title and the first section.
+	Summary  []Block
+	Sections []Section
+}
+
+// Section is a numbered part of a document.
+type Section struct {
+	Title string
+	// NewPage starts the section at the top of a page.
+	NewPage bool
+	Blocks  []Block
+}
+
+// Block is a Heading, a Paragraph, a Notice, Facts, a Table or Pictures.
+type Block interface{ kind() string }
+
+// Tone colours a text by what it means. Colour never stands alone, so the words must say the same.
+type Tone string
+
+// The tones. The zero value is ordinary text.
+const (
+	Muted   Tone = "muted"
+	Good    Tone = "good"
+	Warning Tone = "warning"
+	Bad     Tone = "bad"
+)
+
+// Text is a value in a list of facts or in a table.
+type Text struct {
+	Value string
+	// Note stands below the value, small and muted.
+	Note string
+	Tone Tone
+	// Code sets the value in a fixed-width font, for ids, hashes and machine-readable zones.
+	Code bool
+}
+
+// Plain returns ordinary text.
+func Plain(value string) Text { return Text{Value: value} }
+
+// Code returns text in a fixed-width font.
+func Code(value string) Text { return Text{Value: value, Code: true} }
+
+// Heading is a title within a section. It stays on the same page as the start of the next block.
+type Heading string
+
+// Paragraph is running text.
+type Paragraph string
+
+// Notice is a box that draws the eye, such as the outcome of a verification.
+type Notice struct {
+	Tone        Tone
+	Title, Text string
+}
+
+// Facts is a list of labelled values.
+type Facts []Fact
+
+// Fact is a labelled value.
+type Fact struct {
+	Label string
+	Text  Text
+}
+
+// Table is a table whose head is repeated on every page. The widths of its columns follow from their contents.
+type Table struct {
+	Columns []Column
+	// Rows have at most one text for each column.
+	Rows [][]Text
+	// Empty is shown instead of a table without rows. The default is "None."
+	Empty string
+}
+
+// Column is a column of a table.
+type Column struct {
+	Title string
+	// Numeric aligns the column to the right.
+	Numeric bool
+}
+
+// Pictures are shown side by side, in as many rows as they need.
+type Pictures []Picture
+
+// Picture is a picture with its caption.
+type Picture struct {
+	// Data is an upright JPEG or PNG file; Exif orientation is not applied. A large picture is scaled down.
+	// If Data is empty or damaged, an empty frame is shown, and Note should say why.
+	Data          []byte
+	Caption, Note string
+}
+
+func (Heading) kind() string   { return "heading" }
+func (Paragraph) kind() string { return "paragraph" }
+func (Notice) kind() string    { return "notice" }
+func (Facts) kind() string     { return "facts" }
+func (Table) kind() string     { return "table" }
+func (Pictures) kind() string  { return "pictures" }
