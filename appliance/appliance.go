@@ -134,6 +134,7 @@ type Node struct {
 	disk        *health.DiskMonitor
 	probe       *watch.DiskProbe
 	watchdog    *watch.Watchdog
+	uptime      *health.Probe
 	jobs        *jobs.Pool
 	faces       *facesearch.Manager
 	policies    *policy.Manager

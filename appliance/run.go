@@ -86,9 +86,13 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	rest()
 	workers.Wait() // wait before the handover, or the workers' jobs would stall until the other nodes notice that this node is down
+	led, last := n.raft.IsLeader(), &command.Tick{}
 	n.handOver()
+	if led { // its successor may not have seen the time since the last tick
+		last = n.probeReport(inner)
+	}
 	stopped := &command.Event{Action: string(audit.NodeStop), ObjectType: "node", ObjectId: n.proposer.Node, Result: string(audit.OK)}
-	if err := n.proposeAsNode(context.Background(), command.Type_RECORD, nil, stopped); err != nil {
+	if err := n.proposeAsNode(context.Background(), command.Type_RECORD, last, stopped); err != nil {
 		n.Log.Warn("the stop could not be recorded in the audit log", "error", err)
 	}
 	cancel()
@@ -248,7 +252,11 @@ func (n *Node) proposeTicks(ctx context.Context, now func() time.Time) (removed 
 	acts := *n.proposer
 	acts.Now = now
 	for due := true; due && ctx.Err() == nil; {
-		a, err := acts.Propose(ctx, access.Caller{}, command.Type_TICK, nil, nil)
+		tick := &command.Tick{}
+		if n.raft.IsLeader() {
+			tick = n.probeReport(ctx)
+		}
+		a, err := acts.Propose(ctx, access.Caller{}, command.Type_TICK, tick, nil)
 		if err != nil {
 			return removed, err
 		}

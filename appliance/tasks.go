@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
+	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/upkeep"
 )
 
@@ -60,6 +61,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("screening", n.screening.Run),             // rescreening acts on the leader
 		task.Loop("clock and blob sweep", n.runMaintenance), // the clock acts on the leader
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
+		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
 		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("backup", n.archive.Run),

@@ -31,6 +31,7 @@ const copiedAlarmDuration = 10 * time.Minute
 // openWatchdog creates the disk probe and the watchdog. It fails if the node is quarantined.
 func (n *Node) openWatchdog() error {
 	n.alarms = health.NewAlarmLog(n.proposer, n.Log)
+	n.uptime = &health.Probe{Up: n.canVerify, Now: n.Now}
 	n.probe = watch.NewDiskProbe(n.Data)
 	n.watchdog = watch.New(watch.Config{
 		Stall: n.Stall, Stalled: n.stallDuration, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },

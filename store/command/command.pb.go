@@ -2157,6 +2157,7 @@ func (x *RetakeCase) GetNote() []byte {
 
 type Tick struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Probe         *Probe                 `protobuf:"bytes,95,opt,name=probe,proto3" json:"probe,omitempty"` // of the leader
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2191,6 +2192,119 @@ func (*Tick) Descriptor() ([]byte, []int) {
 	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
+func (x *Tick) GetProbe() *Probe {
+	if x != nil {
+		return x.Probe
+	}
+	return nil
+}
+
+// Probe says when a node saw that the cluster could take verifications.
+type Probe struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ChangesNs     []int64                `protobuf:"varint,1,rep,packed,name=changes_ns,json=changesNs,proto3" json:"changes_ns,omitempty"` // alternately to up and to down; with an odd number, it is still up
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probe) Reset() {
+	*x = Probe{}
+	mi := &file_command_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probe) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probe) ProtoMessage() {}
+
+func (x *Probe) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probe.ProtoReflect.Descriptor instead.
+func (*Probe) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *Probe) GetChangesNs() []int64 {
+	if x != nil {
+		return x.ChangesNs
+	}
+	return nil
+}
+
+// Probed is the period for which the availability is recorded.
+type Probed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromNs        int64                  `protobuf:"varint,1,opt,name=from_ns,json=fromNs,proto3" json:"from_ns,omitempty"`
+	UntilNs       int64                  `protobuf:"varint,2,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"`
+	UpUntilNs     int64                  `protobuf:"varint,3,opt,name=up_until_ns,json=upUntilNs,proto3" json:"up_until_ns,omitempty"` // before until_ns: an outage began then, and has not ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Probed) Reset() {
+	*x = Probed{}
+	mi := &file_command_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Probed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Probed) ProtoMessage() {}
+
+func (x *Probed) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Probed.ProtoReflect.Descriptor instead.
+func (*Probed) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *Probed) GetFromNs() int64 {
+	if x != nil {
+		return x.FromNs
+	}
+	return 0
+}
+
+func (x *Probed) GetUntilNs() int64 {
+	if x != nil {
+		return x.UntilNs
+	}
+	return 0
+}
+
+func (x *Probed) GetUpUntilNs() int64 {
+	if x != nil {
+		return x.UpUntilNs
+	}
+	return 0
+}
+
 type EraseSubject struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
@@ -2201,7 +2315,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2213,7 +2327,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2226,7 +2340,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -2252,7 +2366,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2264,7 +2378,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2277,7 +2391,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -2296,7 +2410,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +2422,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +2435,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -2342,7 +2456,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2354,7 +2468,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2367,7 +2481,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -2400,7 +2514,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2412,7 +2526,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2425,7 +2539,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -2445,7 +2559,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2457,7 +2571,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2470,7 +2584,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -2496,7 +2610,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2622,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2635,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -2540,7 +2654,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2666,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2679,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -2589,7 +2703,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2601,7 +2715,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2614,7 +2728,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -2650,7 +2764,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2776,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2789,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Signed) GetLog() string {
@@ -2715,7 +2829,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2727,7 +2841,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2740,7 +2854,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -2788,7 +2902,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2800,7 +2914,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2813,7 +2927,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -2839,7 +2953,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2851,7 +2965,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2864,7 +2978,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -2884,7 +2998,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2896,7 +3010,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2909,7 +3023,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Join) GetInvitation() string {
@@ -2943,7 +3057,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2955,7 +3069,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2968,7 +3082,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -3036,7 +3150,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3048,7 +3162,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3061,7 +3175,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -3082,7 +3196,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3094,7 +3208,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3107,7 +3221,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Reassign) GetSession() string {
@@ -3140,7 +3254,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3152,7 +3266,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3165,7 +3279,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -3190,7 +3304,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3202,7 +3316,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3215,7 +3329,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -3262,7 +3376,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3274,7 +3388,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3287,7 +3401,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -3306,7 +3420,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3432,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3331,7 +3445,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -3355,7 +3469,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3481,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3494,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Settled) GetTenant() string {
@@ -3428,7 +3542,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3440,7 +3554,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3453,7 +3567,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -3486,7 +3600,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3498,7 +3612,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3511,7 +3625,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -3573,7 +3687,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3585,7 +3699,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3598,7 +3712,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -3624,7 +3738,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3636,7 +3750,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3649,7 +3763,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -3672,7 +3786,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3798,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3697,7 +3811,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Seen) GetTenant() string {
@@ -3738,7 +3852,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3750,7 +3864,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3763,7 +3877,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -3789,7 +3903,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3801,7 +3915,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3814,7 +3928,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -3839,7 +3953,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3851,7 +3965,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3864,7 +3978,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -3913,7 +4027,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +4039,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4052,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -3971,7 +4085,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3983,7 +4097,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3996,7 +4110,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -4018,7 +4132,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4030,7 +4144,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4043,7 +4157,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ImportList) GetList() string {
@@ -4084,7 +4198,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4096,7 +4210,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4109,7 +4223,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ActivateList) GetList() string {
@@ -4138,7 +4252,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4150,7 +4264,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4163,7 +4277,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *UndoList) GetList() string {
@@ -4203,7 +4317,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4329,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4342,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RemoveList) GetList() string {
@@ -4260,7 +4374,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4272,7 +4386,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4285,7 +4399,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -4391,7 +4505,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4403,7 +4517,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4416,7 +4530,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -4458,7 +4572,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4470,7 +4584,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4483,7 +4597,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *EntryRef) GetList() string {
@@ -4512,7 +4626,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4524,7 +4638,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4537,7 +4651,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -4588,7 +4702,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4600,7 +4714,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4613,7 +4727,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -4714,7 +4828,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4726,7 +4840,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4739,7 +4853,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -4840,7 +4954,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4852,7 +4966,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4865,7 +4979,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -4915,7 +5029,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4927,7 +5041,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4940,7 +5054,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AlertCount) GetList() string {
@@ -4983,7 +5097,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4995,7 +5109,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5008,7 +5122,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -5058,7 +5172,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5070,7 +5184,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5083,7 +5197,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -5169,7 +5283,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5181,7 +5295,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5194,7 +5308,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -5237,7 +5351,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5249,7 +5363,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5262,7 +5376,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -5302,7 +5416,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5314,7 +5428,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5327,7 +5441,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -5346,7 +5460,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5358,7 +5472,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5371,7 +5485,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -5392,7 +5506,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5404,7 +5518,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5417,7 +5531,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -5451,7 +5565,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5463,7 +5577,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5476,7 +5590,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -5502,7 +5616,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5514,7 +5628,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5527,7 +5641,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -5547,7 +5661,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5559,7 +5673,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5572,7 +5686,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -5597,7 +5711,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5609,7 +5723,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5622,7 +5736,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 type Reseal struct {
@@ -5634,7 +5748,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5646,7 +5760,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5659,7 +5773,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -5682,7 +5796,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5694,7 +5808,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5707,7 +5821,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *Resealed) GetTable() string {
@@ -5756,7 +5870,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5768,7 +5882,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5781,7 +5895,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -5863,7 +5977,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5875,7 +5989,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5888,7 +6002,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Tenant) GetId() string {
@@ -5964,7 +6078,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5976,7 +6090,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5989,7 +6103,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Client) GetId() string {
@@ -6066,7 +6180,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6078,7 +6192,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6091,7 +6205,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Issuer) GetId() string {
@@ -6131,7 +6245,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6143,7 +6257,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6156,7 +6270,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Subject) GetId() string {
@@ -6276,7 +6390,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6288,7 +6402,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6301,7 +6415,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -6372,7 +6486,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6384,7 +6498,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6397,7 +6511,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Shards) GetTenant() string {
@@ -6432,7 +6546,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6444,7 +6558,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6457,7 +6571,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Wiped) GetNode() string {
@@ -6485,7 +6599,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6497,7 +6611,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6510,7 +6624,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -6570,7 +6684,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6582,7 +6696,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6595,7 +6709,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Session) GetId() string {
@@ -6814,7 +6928,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6826,7 +6940,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6839,7 +6953,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Evidence) GetId() string {
@@ -6938,7 +7052,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6950,7 +7064,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6963,7 +7077,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Result) GetSession() string {
@@ -7010,7 +7124,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7022,7 +7136,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7035,7 +7149,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Template) GetSession() string {
@@ -7107,7 +7221,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7119,7 +7233,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7132,7 +7246,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -7173,7 +7287,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7185,7 +7299,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7198,7 +7312,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -7236,7 +7350,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7248,7 +7362,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7261,7 +7375,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -7340,7 +7454,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7352,7 +7466,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7365,7 +7479,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -7409,7 +7523,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7421,7 +7535,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7434,7 +7548,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -7483,7 +7597,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7495,7 +7609,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7508,7 +7622,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Embedding) GetModel() string {
@@ -7541,7 +7655,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7553,7 +7667,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7566,7 +7680,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *ModelPack) GetName() string {
@@ -7629,7 +7743,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7641,7 +7755,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7654,7 +7768,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -7689,7 +7803,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7701,7 +7815,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7714,7 +7828,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -7788,7 +7902,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7800,7 +7914,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7813,7 +7927,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -7871,7 +7985,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7883,7 +7997,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7896,7 +8010,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -7947,7 +8061,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7959,7 +8073,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7972,7 +8086,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -8066,7 +8180,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8078,7 +8192,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8091,7 +8205,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -8139,7 +8253,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8151,7 +8265,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8164,7 +8278,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *TrialCount) GetName() string {
@@ -8196,7 +8310,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8208,7 +8322,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8221,7 +8335,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Trial) GetPair() string {
@@ -8281,7 +8395,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8293,7 +8407,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8306,7 +8420,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Enrolment) GetList() string {
@@ -8367,7 +8481,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8379,7 +8493,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8392,7 +8506,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Blocked) GetId() string {
@@ -8458,7 +8572,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8470,7 +8584,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8483,7 +8597,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -8545,7 +8659,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8557,7 +8671,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8570,7 +8684,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -8627,7 +8741,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8639,7 +8753,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8652,7 +8766,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -8691,7 +8805,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8703,7 +8817,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8716,7 +8830,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -8766,7 +8880,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8778,7 +8892,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8791,7 +8905,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -8821,7 +8935,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8833,7 +8947,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8846,7 +8960,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Invitation) GetId() string {
@@ -8897,7 +9011,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8909,7 +9023,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8922,7 +9036,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Member) GetId() string {
@@ -9023,7 +9137,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9035,7 +9149,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9048,7 +9162,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Webhook) GetId() string {
@@ -9137,7 +9251,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9149,7 +9263,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9162,7 +9276,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -9182,7 +9296,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9194,7 +9308,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9207,7 +9321,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -9245,7 +9359,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9257,7 +9371,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9270,7 +9384,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Notice) GetId() string {
@@ -9364,7 +9478,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9376,7 +9490,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9389,7 +9503,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Backlog) GetNext() uint64 {
@@ -9441,7 +9555,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9453,7 +9567,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9466,7 +9580,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -9525,7 +9639,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9537,7 +9651,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9550,7 +9664,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Case) GetTenant() string {
@@ -9701,7 +9815,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9713,7 +9827,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9726,7 +9840,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Step) GetAction() string {
@@ -9824,7 +9938,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9836,7 +9950,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9849,7 +9963,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -9889,7 +10003,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9901,7 +10015,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9914,7 +10028,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *User) GetId() string {
@@ -10029,7 +10143,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10041,7 +10155,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10054,7 +10168,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Login) GetAuthn() string {
@@ -10113,7 +10227,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10125,7 +10239,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10138,7 +10252,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Provider) GetTenant() string {
@@ -10236,7 +10350,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10248,7 +10362,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10261,7 +10375,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Group) GetName() string {
@@ -10290,7 +10404,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10302,7 +10416,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10315,7 +10429,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -10355,7 +10469,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10367,7 +10481,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10380,7 +10494,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Backup) GetTarget() string {
@@ -10444,7 +10558,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10456,7 +10570,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10469,7 +10583,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -10495,7 +10609,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10507,7 +10621,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10520,7 +10634,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -10542,7 +10656,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10554,7 +10668,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10567,7 +10681,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -10604,7 +10718,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10616,7 +10730,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10629,7 +10743,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -10669,7 +10783,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10681,7 +10795,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10694,7 +10808,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -10755,7 +10869,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10767,7 +10881,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10780,7 +10894,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -10799,7 +10913,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10811,7 +10925,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10824,7 +10938,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -10850,7 +10964,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10862,7 +10976,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10875,7 +10989,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Hold) GetTenant() string {
@@ -10938,7 +11052,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10950,7 +11064,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10963,7 +11077,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -11010,7 +11124,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11022,7 +11136,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11035,7 +11149,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Policy) GetTenant() string {
@@ -11142,7 +11256,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11154,7 +11268,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11167,7 +11281,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Connector) GetName() string {
@@ -11209,7 +11323,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11221,7 +11335,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11234,7 +11348,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -11263,7 +11377,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11275,7 +11389,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11288,7 +11402,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -11329,7 +11443,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11341,7 +11455,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11354,7 +11468,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -11427,7 +11541,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11439,7 +11553,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11452,7 +11566,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -11504,7 +11618,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11516,7 +11630,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11529,7 +11643,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Quota) GetTenant() string {
@@ -11580,7 +11694,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11592,7 +11706,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11605,7 +11719,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -11656,7 +11770,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11668,7 +11782,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11681,7 +11795,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *List) GetTenant() string {
@@ -11772,7 +11886,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11784,7 +11898,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11797,7 +11911,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -11825,7 +11939,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11837,7 +11951,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11850,7 +11964,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -11884,7 +11998,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11896,7 +12010,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11909,7 +12023,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -11986,7 +12100,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11998,7 +12112,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12011,7 +12125,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Raised) GetSession() string {
@@ -12087,7 +12201,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12099,7 +12213,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12112,7 +12226,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -12154,7 +12268,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12166,7 +12280,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12179,7 +12293,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *ListVersion) GetId() string {
@@ -12355,7 +12469,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12367,7 +12481,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12380,7 +12494,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *ListFile) GetName() string {
@@ -12430,7 +12544,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12442,7 +12556,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12455,7 +12569,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -12725,8 +12839,16 @@ const file_command_proto_rawDesc = "" +
 	"\x04note\x18\x04 \x01(\fR\x04note\x1a:\n" +
 	"\fRetakesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x06\n" +
-	"\x04Tick\"@\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +
+	"\x04Tick\x12.\n" +
+	"\x05probe\x18_ \x01(\v2\x18.gatehouse.command.ProbeR\x05probe\"&\n" +
+	"\x05Probe\x12\x1d\n" +
+	"\n" +
+	"changes_ns\x18\x01 \x03(\x03R\tchangesNs\"\\\n" +
+	"\x06Probed\x12\x17\n" +
+	"\afrom_ns\x18\x01 \x01(\x03R\x06fromNs\x12\x19\n" +
+	"\buntil_ns\x18\x02 \x01(\x03R\auntilNs\x12\x1e\n" +
+	"\vup_until_ns\x18\x03 \x01(\x03R\tupUntilNs\"@\n" +
 	"\fEraseSubject\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"$\n" +
@@ -13748,7 +13870,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 166)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 168)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -13778,288 +13900,291 @@ var file_command_proto_goTypes = []any{
 	(*ReopenCase)(nil),                    // 25: gatehouse.command.ReopenCase
 	(*RetakeCase)(nil),                    // 26: gatehouse.command.RetakeCase
 	(*Tick)(nil),                          // 27: gatehouse.command.Tick
-	(*EraseSubject)(nil),                  // 28: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 29: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 30: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 31: gatehouse.command.Block
-	(*Unblock)(nil),                       // 32: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 33: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 34: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 35: gatehouse.command.SetAuthority
-	(*StartEpoch)(nil),                    // 36: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 37: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 38: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 39: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 40: gatehouse.command.Invite
-	(*Join)(nil),                          // 41: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 42: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 43: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 44: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 45: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 46: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 47: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 48: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 49: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 50: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 51: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 52: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 53: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 54: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 55: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 56: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 57: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 58: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 59: gatehouse.command.SetQuota
-	(*ImportList)(nil),                    // 60: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 61: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 62: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 63: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 64: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 65: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 66: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 67: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 68: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 69: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 70: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 71: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 72: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 73: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 74: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 75: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 76: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 77: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 78: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 79: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 80: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 81: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 82: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 83: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 84: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 85: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 86: gatehouse.command.Tenant
-	(*Client)(nil),                        // 87: gatehouse.command.Client
-	(*Issuer)(nil),                        // 88: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 89: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 90: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 91: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 92: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 93: gatehouse.command.Consent
-	(*Session)(nil),                       // 94: gatehouse.command.Session
-	(*Evidence)(nil),                      // 95: gatehouse.command.Evidence
-	(*Result)(nil),                        // 96: gatehouse.command.Result
-	(*Template)(nil),                      // 97: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 98: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 99: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 100: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 101: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 102: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 103: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 104: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 105: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 106: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 107: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 108: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 109: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 110: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 111: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 112: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 113: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 114: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 115: gatehouse.command.Replay
-	(*Head)(nil),                          // 116: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 117: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 118: gatehouse.command.Authority
-	(*Ring)(nil),                          // 119: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 120: gatehouse.command.Invitation
-	(*Member)(nil),                        // 121: gatehouse.command.Member
-	(*Webhook)(nil),                       // 122: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 123: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 124: gatehouse.command.Secret
-	(*Notice)(nil),                        // 125: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 126: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 127: gatehouse.command.Triage
-	(*Case)(nil),                          // 128: gatehouse.command.Case
-	(*Step)(nil),                          // 129: gatehouse.command.Step
-	(*Desk)(nil),                          // 130: gatehouse.command.Desk
-	(*User)(nil),                          // 131: gatehouse.command.User
-	(*Login)(nil),                         // 132: gatehouse.command.Login
-	(*Provider)(nil),                      // 133: gatehouse.command.Provider
-	(*Group)(nil),                         // 134: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 135: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 136: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 137: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 138: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 139: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 140: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 141: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 142: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 143: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 144: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 145: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 146: gatehouse.command.Policy
-	(*Connector)(nil),                     // 147: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 148: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 149: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 150: gatehouse.command.Standing
-	(*Proposal)(nil),                      // 151: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 152: gatehouse.command.Quota
-	(*Usage)(nil),                         // 153: gatehouse.command.Usage
-	(*List)(nil),                          // 154: gatehouse.command.List
-	(*ListContent)(nil),                   // 155: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 156: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 157: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 158: gatehouse.command.Raised
-	(*Identity)(nil),                      // 159: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 160: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 161: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 162: gatehouse.command.Judgement
-	nil,                                   // 163: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 164: gatehouse.command.Event.FactsEntry
-	nil,                                   // 165: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 166: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 167: google.protobuf.EnumValueOptions
+	(*Probe)(nil),                         // 28: gatehouse.command.Probe
+	(*Probed)(nil),                        // 29: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 30: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 31: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 32: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 33: gatehouse.command.Block
+	(*Unblock)(nil),                       // 34: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 35: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 36: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 37: gatehouse.command.SetAuthority
+	(*StartEpoch)(nil),                    // 38: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 39: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 40: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 41: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 42: gatehouse.command.Invite
+	(*Join)(nil),                          // 43: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 44: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 45: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 46: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 47: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 48: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 49: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 50: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 51: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 52: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 53: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 54: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 55: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 56: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 57: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 58: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 59: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 60: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 61: gatehouse.command.SetQuota
+	(*ImportList)(nil),                    // 62: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 63: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 64: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 65: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 66: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 67: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 68: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 69: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 70: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 71: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 72: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 73: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 74: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 75: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 76: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 77: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 78: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 79: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 80: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 81: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 82: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 83: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 84: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 85: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 86: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 87: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 88: gatehouse.command.Tenant
+	(*Client)(nil),                        // 89: gatehouse.command.Client
+	(*Issuer)(nil),                        // 90: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 91: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 92: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 93: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 94: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 95: gatehouse.command.Consent
+	(*Session)(nil),                       // 96: gatehouse.command.Session
+	(*Evidence)(nil),                      // 97: gatehouse.command.Evidence
+	(*Result)(nil),                        // 98: gatehouse.command.Result
+	(*Template)(nil),                      // 99: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 100: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 101: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 102: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 103: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 104: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 105: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 106: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 107: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 108: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 109: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 110: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 111: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 112: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 113: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 114: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 115: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 116: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 117: gatehouse.command.Replay
+	(*Head)(nil),                          // 118: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 119: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 120: gatehouse.command.Authority
+	(*Ring)(nil),                          // 121: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 122: gatehouse.command.Invitation
+	(*Member)(nil),                        // 123: gatehouse.command.Member
+	(*Webhook)(nil),                       // 124: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 125: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 126: gatehouse.command.Secret
+	(*Notice)(nil),                        // 127: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 128: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 129: gatehouse.command.Triage
+	(*Case)(nil),                          // 130: gatehouse.command.Case
+	(*Step)(nil),                          // 131: gatehouse.command.Step
+	(*Desk)(nil),                          // 132: gatehouse.command.Desk
+	(*User)(nil),                          // 133: gatehouse.command.User
+	(*Login)(nil),                         // 134: gatehouse.command.Login
+	(*Provider)(nil),                      // 135: gatehouse.command.Provider
+	(*Group)(nil),                         // 136: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 137: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 138: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 139: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 140: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 141: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 142: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 143: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 144: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 145: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 146: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 147: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 148: gatehouse.command.Policy
+	(*Connector)(nil),                     // 149: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 150: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 151: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 152: gatehouse.command.Standing
+	(*Proposal)(nil),                      // 153: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 154: gatehouse.command.Quota
+	(*Usage)(nil),                         // 155: gatehouse.command.Usage
+	(*List)(nil),                          // 156: gatehouse.command.List
+	(*ListContent)(nil),                   // 157: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 158: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 159: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 160: gatehouse.command.Raised
+	(*Identity)(nil),                      // 161: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 162: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 163: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 164: gatehouse.command.Judgement
+	nil,                                   // 165: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 166: gatehouse.command.Event.FactsEntry
+	nil,                                   // 167: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 168: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 169: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	163, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	164, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	104, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	86,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	87,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	86,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	87,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	87,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	94,  // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	89,  // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	95,  // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	96,  // 15: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	97,  // 16: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	127, // 17: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	165, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	166, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	106, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	88,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	89,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	88,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	89,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	89,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	96,  // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	91,  // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	97,  // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	98,  // 15: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	99,  // 16: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	129, // 17: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	15,  // 18: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	64,  // 19: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	66,  // 20: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	165, // 21: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	66,  // 19: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	68,  // 20: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	167, // 21: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	15,  // 22: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	66,  // 23: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	68,  // 23: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	15,  // 24: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	127, // 25: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	64,  // 26: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	166, // 27: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	114, // 28: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	89,  // 29: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	97,  // 30: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	117, // 31: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	118, // 32: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	37,  // 33: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	119, // 34: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	120, // 35: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	121, // 36: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	122, // 37: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	49,  // 38: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	131, // 39: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	132, // 40: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	54,  // 41: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	133, // 42: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	146, // 43: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	152, // 44: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	160, // 45: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	89,  // 46: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	156, // 47: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 48: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	64,  // 49: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	162, // 50: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	158, // 51: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	158, // 52: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	127, // 53: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	70,  // 54: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	71,  // 55: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	70,  // 56: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	158, // 57: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	15,  // 58: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	127, // 59: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	75,  // 60: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	15,  // 61: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	127, // 62: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	89,  // 63: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	158, // 64: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	90,  // 65: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	79,  // 66: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	84,  // 67: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	115, // 68: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	148, // 69: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	88,  // 70: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	91,  // 71: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	92,  // 72: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	93,  // 73: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	95,  // 74: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	103, // 75: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	99,  // 76: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	103, // 77: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	102, // 78: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	102, // 79: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	104, // 80: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	104, // 81: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 82: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	104, // 83: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	104, // 84: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	107, // 85: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	108, // 86: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	111, // 87: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	111, // 88: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	111, // 89: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 90: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	124, // 91: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	122, // 92: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	127, // 93: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 94: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	129, // 95: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	95,  // 96: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	129, // 97: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 98: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	88,  // 99: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	134, // 100: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	136, // 101: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	137, // 102: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	139, // 103: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	139, // 104: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	139, // 105: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 106: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 107: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	144, // 108: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 109: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 110: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	123, // 111: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	147, // 112: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	124, // 113: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 114: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 115: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	151, // 116: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	2,   // 117: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	160, // 118: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	160, // 119: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	160, // 120: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	157, // 121: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	156, // 122: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	151, // 123: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	155, // 124: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	127, // 125: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	161, // 126: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 127: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 128: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	156, // 129: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 130: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	151, // 131: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	167, // 132: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	167, // 133: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	167, // 134: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	135, // [135:135] is the sub-list for method output_type
-	135, // [135:135] is the sub-list for method input_type
-	135, // [135:135] is the sub-list for extension type_name
-	132, // [132:135] is the sub-list for extension extendee
-	0,   // [0:132] is the sub-list for field type_name
+	129, // 25: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	66,  // 26: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	168, // 27: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	28,  // 28: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	116, // 29: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	91,  // 30: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	99,  // 31: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	119, // 32: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	120, // 33: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	39,  // 34: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	121, // 35: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	122, // 36: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	123, // 37: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	124, // 38: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	51,  // 39: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	133, // 40: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	134, // 41: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	56,  // 42: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	135, // 43: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	148, // 44: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	154, // 45: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	162, // 46: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	91,  // 47: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	158, // 48: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 49: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	66,  // 50: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	164, // 51: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	160, // 52: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	160, // 53: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	129, // 54: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	72,  // 55: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	73,  // 56: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	72,  // 57: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	160, // 58: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	15,  // 59: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	129, // 60: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	77,  // 61: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	15,  // 62: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	129, // 63: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	91,  // 64: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	160, // 65: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	92,  // 66: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	81,  // 67: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	86,  // 68: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	117, // 69: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	150, // 70: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	90,  // 71: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	93,  // 72: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	94,  // 73: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	95,  // 74: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	97,  // 75: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	105, // 76: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	101, // 77: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	105, // 78: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	104, // 79: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	104, // 80: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	106, // 81: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	106, // 82: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 83: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	106, // 84: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	106, // 85: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	109, // 86: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	110, // 87: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	113, // 88: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	113, // 89: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	113, // 90: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 91: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	126, // 92: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	124, // 93: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	129, // 94: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 95: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	131, // 96: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	97,  // 97: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	131, // 98: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 99: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	90,  // 100: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	136, // 101: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	138, // 102: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	139, // 103: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	141, // 104: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	141, // 105: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	141, // 106: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 107: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 108: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	146, // 109: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 110: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 111: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	125, // 112: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	149, // 113: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	126, // 114: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 115: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 116: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	153, // 117: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	2,   // 118: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	162, // 119: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	162, // 120: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	162, // 121: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	159, // 122: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	158, // 123: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	153, // 124: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	157, // 125: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	129, // 126: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	163, // 127: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 128: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 129: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	158, // 130: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 131: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	153, // 132: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	169, // 133: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	169, // 134: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	169, // 135: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	136, // [136:136] is the sub-list for method output_type
+	136, // [136:136] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	133, // [133:136] is the sub-list for extension extendee
+	0,   // [0:133] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -14067,14 +14192,14 @@ func file_command_proto_init() {
 	if File_command_proto != nil {
 		return
 	}
-	file_command_proto_msgTypes[41].OneofWrappers = []any{}
+	file_command_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   166,
+			NumMessages:   168,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -52,6 +52,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"DecideCase.screened":          5,
 	"DecideCase.diligence":         5,
 	"DecideCase.delisted":          5,
+	"Tick.probe":                   5,
+	"Probe.changes_ns":             5,
 	"Complete.alerts":              5,
 	"Complete.delisted":            5,
 	"Judgement.category":           5,

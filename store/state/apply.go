@@ -241,6 +241,9 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case *command.RecomputeTemplates:
 		return a.recomputeTemplates(p)
 	case *command.Tick:
+		if err := a.recordProbe(p.Probe); err != nil {
+			return err
+		}
 		if a.Type == command.Type_TICK {
 			return a.tick()
 		}

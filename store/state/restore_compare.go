@@ -105,7 +105,7 @@ func (h *restoreMerger) reportCluster() error {
 func (h *restoreMerger) reportMeta(k []byte) error {
 	name, _, _ := strings.Cut(string(k), "\x00")
 	switch name {
-	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone": // internal bookkeeping
+	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone", metaProbed, metaOutage: // internal bookkeeping
 	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority):
 		h.reportKeys()
 	case string(metaVersion):

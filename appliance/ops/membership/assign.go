@@ -19,8 +19,7 @@ func (s *Service) leastLoadedNode(own bool) string {
 	}
 	for _, node := range s.Directory.Others(s.Node) {
 		o := s.watch.get(node)
-		if o.missed > 0 || o.report.Sealed || o.report.Workers == 0 || o.report.Stalled || o.report.Full ||
-			o.report.Applied+maxCaughtUpLag < index || s.isDraining(node) {
+		if o.missed > 0 || !o.report.CanVerify() || o.report.Applied+maxCaughtUpLag < index || s.isDraining(node) {
 			continue
 		}
 		if l := float64(o.report.Waiting+o.report.Running) / float64(o.report.Workers); l < load {

@@ -54,6 +54,9 @@ type Report struct {
 	Directory *DirectoryUpdate `json:"directory,omitempty"`
 }
 
+// CanVerify reports whether the node can process verifications.
+func (r *Report) CanVerify() bool { return r.Workers > 0 && !r.Sealed && !r.Full && !r.Stalled }
+
 // DirectoryUpdate holds the members and their CAs as of a log entry.
 type DirectoryUpdate struct {
 	Index       uint64   `json:"index"`
