@@ -3766,6 +3766,33 @@ type Support struct {
 	Version   string       `json:"version"`
 }
 
+// Tariff Your own prices, each with at most six decimals. A price that is left out is 0
+type Tariff struct {
+	// ComputeHour One hour in which a worker verifies
+	ComputeHour float64 `json:"compute_hour"`
+
+	// Currency An ISO 4217 code
+	Currency string `json:"currency"`
+
+	// PricePerCheck A price to compare with, such as a provider's; 0 for none
+	PricePerCheck float64 `json:"price_per_check"`
+
+	// ReviewHour One hour of a reviewer
+	ReviewHour float64 `json:"review_hour"`
+
+	// StorageGbMonth One GB (10^9 bytes) of evidence for a month, with its replicas and backups
+	StorageGbMonth float64 `json:"storage_gb_month"`
+
+	// StorageMonths For how long evidence is stored
+	StorageMonths int `json:"storage_months"`
+}
+
+// TariffStatus defines model for TariffStatus.
+type TariffStatus struct {
+	// Tariff Your own prices, each with at most six decimals. A price that is left out is 0
+	Tariff *Tariff `json:"tariff,omitempty"`
+}
+
 // Tenant defines model for Tenant.
 type Tenant struct {
 	CreatedAt    time.Time `json:"created_at"`
@@ -4795,6 +4822,9 @@ type SearchSubjectsJSONRequestBody = SubjectQuery
 
 // SetRelationshipJSONRequestBody defines body for SetRelationship for application/json ContentType.
 type SetRelationshipJSONRequestBody = RelationshipRequest
+
+// SetTariffJSONRequestBody defines body for SetTariff for application/json ContentType.
+type SetTariffJSONRequestBody = Tariff
 
 // CreateTenantJSONRequestBody defines body for CreateTenant for application/json ContentType.
 type CreateTenantJSONRequestBody = TenantRequest

@@ -2343,6 +2343,46 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/tariff:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getTariff
+      x-roles: [auditor, tenant_admin, compliance]
+      x-client: Tariff
+      tags: [policy]
+      summary: The prices from which costs are estimated
+      description: There are no default prices. Without `tariff`, reports have no cost.
+      responses:
+        "200": {description: The tariff, content: {application/json: {schema: {$ref: "#/components/schemas/TariffStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: setTariff
+      x-roles: [tenant_admin]
+      x-audit: config.tariff
+      x-client: SetTariff
+      tags: [policy]
+      summary: Set the prices from which costs are estimated
+      description: The tariff applies at once, also to reports about the past. It is no part of the settings, and affects no decision.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Tariff"}
+            example: {currency: EUR, compute_hour: 0.4, storage_gb_month: 0.05, storage_months: 60, review_hour: 45, price_per_check: 1.2}
+      responses:
+        "200": {description: The tariff, content: {application/json: {schema: {$ref: "#/components/schemas/TariffStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/retention:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -4834,6 +4874,22 @@ components:
         keys: {type: integer}
         old: {type: integer, description: How many are still to be replaced}
         since: {type: string, format: date-time, description: When the oldest was made}
+    Tariff:
+      type: object
+      description: Your own prices, each with at most six decimals. A price that is left out is 0
+      required: [currency, storage_months]
+      additionalProperties: false
+      properties:
+        currency: {type: string, pattern: "^[A-Za-z]{3}$", description: An ISO 4217 code}
+        compute_hour: {type: number, format: double, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: true, x-omitempty: false, description: One hour in which a worker verifies}
+        storage_gb_month: {type: number, format: double, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: true, x-omitempty: false, description: "One GB (10^9 bytes) of evidence for a month, with its replicas and backups"}
+        storage_months: {type: integer, minimum: 1, maximum: 1200, description: For how long evidence is stored}
+        review_hour: {type: number, format: double, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: true, x-omitempty: false, description: One hour of a reviewer}
+        price_per_check: {type: number, format: double, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: true, x-omitempty: false, description: "A price to compare with, such as a provider's; 0 for none"}
+    TariffStatus:
+      type: object
+      properties:
+        tariff: {$ref: "#/components/schemas/Tariff"}
     RetentionPeriods:
       type: object
       description: "Months from the end of the relationship. Nothing is kept longer than the results, with which everything else about the person goes"

@@ -324,6 +324,20 @@ func (c *Client) SetRelationship(ctx context.Context, subject string, body api.R
 	return doJSON[api.Relationship](ctx, c, r)
 }
 
+// Tariff calls GET /v1/tariff: The prices from which costs are estimated.
+func (c *Client) Tariff(ctx context.Context) (*api.TariffStatus, error) {
+	return doJSON[api.TariffStatus](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tariff"}})
+}
+
+// SetTariff calls PUT /v1/tariff: Set the prices from which costs are estimated.
+func (c *Client) SetTariff(ctx context.Context, body api.Tariff) (*api.TariffStatus, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "tariff"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.TariffStatus](ctx, c, r)
+}
+
 // Retention calls GET /v1/retention: How long data is kept.
 func (c *Client) Retention(ctx context.Context) (*api.Retention, error) {
 	return doJSON[api.Retention](ctx, c, request{method: http.MethodGet, path: []string{"v1", "retention"}})

@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/kyc/analysis"
 	"gatehouse/appliance/kyc/batch"
 	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/cost"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/appliance/kyc/jobs"
@@ -62,6 +63,7 @@ type Services struct {
 	Batch      *batch.Service
 	Reviews    *review.Service
 	Retention  *retention.Service
+	Costs      *cost.Service
 	Recompute  *recompute.Service
 	Migration  *models.Service
 	Policies   *policy.Manager
@@ -85,6 +87,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Batch:      batch.New(c.Store, c.Screening),
 		Reviews:    review.New(c.Store, c.Screening, c.Policies, c.Galleries),
 		Retention:  retention.New(c.Store),
+		Costs:      cost.New(c.Store),
 		Recompute:  recomputer,
 		Migration:  models.New(models.Config{Store: c.Store, Packs: c.Models, Rollout: c.Rollout, Nodes: c.PackStatuses, Estimate: recomputer.Estimate}),
 		Policies:   c.Policies,

@@ -60,6 +60,7 @@ const (
 	ConfigPropose  Action = "config.propose"
 	ConfigReject   Action = "config.reject"
 	ConfigRollback Action = "config.rollback"
+	ConfigTariff   Action = "config.tariff"
 
 	ConnectorChange Action = "connector.change"
 	ConnectorQuery  Action = "connector.query"
@@ -262,6 +263,7 @@ var actionDescriptions = []actionDescription{
 	{action: ConfigPropose, text: "a change of configuration was proposed"},
 	{action: ConfigReject, text: "a proposed change of configuration was rejected"},
 	{action: ConfigRollback, text: "an earlier configuration took effect again"},
+	{action: ConfigTariff, text: "the prices for cost estimates were set", since: 5},
 	{action: ConnectorChange, text: "a connector or its secret was added, changed or removed", since: 5},
 	{action: ConnectorQuery, text: "a connector was asked about a customer", since: 5},
 	{action: ConnectorTest, text: "a connector was tested", since: 5},

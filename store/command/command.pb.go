@@ -103,6 +103,7 @@ const (
 	Type_CHANGE_POLICY           Type = 90  // a tenant's rules or settings are others
 	Type_SETTLE_POLICY           Type = 91  // somebody else has approved such a change, or it is dropped
 	Type_SET_QUOTA               Type = 92  // how much a tenant may use
+	Type_SET_TARIFF              Type = 157 // the prices from which a tenant's costs are estimated
 	Type_IMPORT_PACK             Type = 100 // starts a model migration
 	Type_CHANGE_MODELS           Type = 101 // one step of it
 	Type_RECOMPUTE_TEMPLATES     Type = 104 // some stored faces get the template that they lack
@@ -188,6 +189,7 @@ var (
 		90:  "CHANGE_POLICY",
 		91:  "SETTLE_POLICY",
 		92:  "SET_QUOTA",
+		157: "SET_TARIFF",
 		100: "IMPORT_PACK",
 		101: "CHANGE_MODELS",
 		104: "RECOMPUTE_TEMPLATES",
@@ -270,6 +272,7 @@ var (
 		"CHANGE_POLICY":           90,
 		"SETTLE_POLICY":           91,
 		"SET_QUOTA":               92,
+		"SET_TARIFF":              157,
 		"IMPORT_PACK":             100,
 		"CHANGE_MODELS":           101,
 		"RECOMPUTE_TEMPLATES":     104,
@@ -4120,6 +4123,135 @@ func (x *SetQuota) GetQuota() *Quota {
 	return nil
 }
 
+type SetTariff struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tariff        *Tariff                `protobuf:"bytes,1,opt,name=tariff,proto3" json:"tariff,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTariff) Reset() {
+	*x = SetTariff{}
+	mi := &file_command_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTariff) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTariff) ProtoMessage() {}
+
+func (x *SetTariff) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
+func (*SetTariff) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *SetTariff) GetTariff() *Tariff {
+	if x != nil {
+		return x.Tariff
+	}
+	return nil
+}
+
+// Tariff holds a tenant's own prices, in millionths of the currency's unit.
+type Tariff struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Currency       string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"` // three capital letters
+	ComputeHour    uint64                 `protobuf:"varint,2,opt,name=compute_hour,json=computeHour,proto3" json:"compute_hour,omitempty"`
+	StorageGbMonth uint64                 `protobuf:"varint,3,opt,name=storage_gb_month,json=storageGbMonth,proto3" json:"storage_gb_month,omitempty"`
+	StorageMonths  uint32                 `protobuf:"varint,4,opt,name=storage_months,json=storageMonths,proto3" json:"storage_months,omitempty"` // for how long evidence is paid for
+	ReviewHour     uint64                 `protobuf:"varint,5,opt,name=review_hour,json=reviewHour,proto3" json:"review_hour,omitempty"`
+	PricePerCheck  uint64                 `protobuf:"varint,6,opt,name=price_per_check,json=pricePerCheck,proto3" json:"price_per_check,omitempty"` // for comparison; 0: none
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Tariff) Reset() {
+	*x = Tariff{}
+	mi := &file_command_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tariff) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tariff) ProtoMessage() {}
+
+func (x *Tariff) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
+func (*Tariff) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *Tariff) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *Tariff) GetComputeHour() uint64 {
+	if x != nil {
+		return x.ComputeHour
+	}
+	return 0
+}
+
+func (x *Tariff) GetStorageGbMonth() uint64 {
+	if x != nil {
+		return x.StorageGbMonth
+	}
+	return 0
+}
+
+func (x *Tariff) GetStorageMonths() uint32 {
+	if x != nil {
+		return x.StorageMonths
+	}
+	return 0
+}
+
+func (x *Tariff) GetReviewHour() uint64 {
+	if x != nil {
+		return x.ReviewHour
+	}
+	return 0
+}
+
+func (x *Tariff) GetPricePerCheck() uint64 {
+	if x != nil {
+		return x.PricePerCheck
+	}
+	return 0
+}
+
 type ImportList struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	List          string                 `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
@@ -4132,7 +4264,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4144,7 +4276,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4157,7 +4289,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ImportList) GetList() string {
@@ -4198,7 +4330,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4210,7 +4342,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4223,7 +4355,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ActivateList) GetList() string {
@@ -4252,7 +4384,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4264,7 +4396,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4277,7 +4409,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *UndoList) GetList() string {
@@ -4317,7 +4449,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4329,7 +4461,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4342,7 +4474,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *RemoveList) GetList() string {
@@ -4374,7 +4506,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4386,7 +4518,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4399,7 +4531,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -4505,7 +4637,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4517,7 +4649,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4530,7 +4662,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -4572,7 +4704,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4584,7 +4716,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4597,7 +4729,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *EntryRef) GetList() string {
@@ -4626,7 +4758,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +4770,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +4783,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -4702,7 +4834,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4714,7 +4846,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4727,7 +4859,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -4828,7 +4960,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +4972,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +4985,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -4954,7 +5086,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4966,7 +5098,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4979,7 +5111,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -5029,7 +5161,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5041,7 +5173,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5054,7 +5186,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *AlertCount) GetList() string {
@@ -5097,7 +5229,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5109,7 +5241,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5122,7 +5254,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -5172,7 +5304,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5184,7 +5316,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5197,7 +5329,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -5283,7 +5415,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5295,7 +5427,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5308,7 +5440,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -5351,7 +5483,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5363,7 +5495,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5376,7 +5508,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -5416,7 +5548,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5428,7 +5560,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5441,7 +5573,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -5460,7 +5592,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5472,7 +5604,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5485,7 +5617,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -5506,7 +5638,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5518,7 +5650,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5531,7 +5663,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -5565,7 +5697,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5577,7 +5709,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5590,7 +5722,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -5616,7 +5748,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5628,7 +5760,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5641,7 +5773,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -5661,7 +5793,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5673,7 +5805,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5686,7 +5818,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -5711,7 +5843,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5723,7 +5855,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5736,7 +5868,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 type Reseal struct {
@@ -5748,7 +5880,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5760,7 +5892,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5773,7 +5905,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -5796,7 +5928,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5808,7 +5940,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5821,7 +5953,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Resealed) GetTable() string {
@@ -5870,7 +6002,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5882,7 +6014,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5895,7 +6027,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -5971,13 +6103,14 @@ type Tenant struct {
 	KeyNs         int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                           // when it got its key; 0: created_ns
 	SameCreatorNs int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"` // time of the last four-eyes approval by two new credentials with one creator; set by the state
 	Connectors    []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                               // set by the state
+	Tariff        *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                       // set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5989,7 +6122,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6002,7 +6135,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Tenant) GetId() string {
@@ -6061,6 +6194,13 @@ func (x *Tenant) GetConnectors() []*ConnectorSecrets {
 	return nil
 }
 
+func (x *Tenant) GetTariff() *Tariff {
+	if x != nil {
+		return x.Tariff
+	}
+	return nil
+}
+
 type Client struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -6078,7 +6218,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6090,7 +6230,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6103,7 +6243,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Client) GetId() string {
@@ -6180,7 +6320,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6192,7 +6332,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6205,7 +6345,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *Issuer) GetId() string {
@@ -6245,7 +6385,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6257,7 +6397,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6270,7 +6410,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *Subject) GetId() string {
@@ -6390,7 +6530,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6402,7 +6542,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6415,7 +6555,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -6486,7 +6626,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6638,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6651,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Shards) GetTenant() string {
@@ -6546,7 +6686,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6558,7 +6698,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6571,7 +6711,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Wiped) GetNode() string {
@@ -6599,7 +6739,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6611,7 +6751,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6624,7 +6764,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -6684,7 +6824,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6696,7 +6836,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6709,7 +6849,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Session) GetId() string {
@@ -6928,7 +7068,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6940,7 +7080,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6953,7 +7093,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Evidence) GetId() string {
@@ -7052,7 +7192,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7064,7 +7204,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7077,7 +7217,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Result) GetSession() string {
@@ -7124,7 +7264,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7136,7 +7276,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7149,7 +7289,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Template) GetSession() string {
@@ -7221,7 +7361,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7233,7 +7373,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7246,7 +7386,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -7287,7 +7427,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7299,7 +7439,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7312,7 +7452,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -7350,7 +7490,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7362,7 +7502,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7375,7 +7515,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -7454,7 +7594,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7466,7 +7606,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7479,7 +7619,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -7523,7 +7663,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7535,7 +7675,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7548,7 +7688,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -7597,7 +7737,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7609,7 +7749,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7622,7 +7762,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Embedding) GetModel() string {
@@ -7655,7 +7795,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7667,7 +7807,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7680,7 +7820,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *ModelPack) GetName() string {
@@ -7743,7 +7883,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7755,7 +7895,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7768,7 +7908,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -7803,7 +7943,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7815,7 +7955,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7828,7 +7968,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -7902,7 +8042,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7914,7 +8054,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7927,7 +8067,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -7985,7 +8125,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7997,7 +8137,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8010,7 +8150,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -8061,7 +8201,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8073,7 +8213,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8086,7 +8226,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -8180,7 +8320,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8192,7 +8332,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8205,7 +8345,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -8253,7 +8393,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8265,7 +8405,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8278,7 +8418,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *TrialCount) GetName() string {
@@ -8310,7 +8450,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8322,7 +8462,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8335,7 +8475,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Trial) GetPair() string {
@@ -8395,7 +8535,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8407,7 +8547,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8420,7 +8560,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Enrolment) GetList() string {
@@ -8481,7 +8621,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8493,7 +8633,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8506,7 +8646,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Blocked) GetId() string {
@@ -8572,7 +8712,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8584,7 +8724,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8597,7 +8737,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -8659,7 +8799,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8671,7 +8811,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8684,7 +8824,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -8741,7 +8881,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8753,7 +8893,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8766,7 +8906,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -8805,7 +8945,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8817,7 +8957,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8830,7 +8970,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -8880,7 +9020,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8892,7 +9032,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8905,7 +9045,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -8935,7 +9075,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8947,7 +9087,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8960,7 +9100,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Invitation) GetId() string {
@@ -9011,7 +9151,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9023,7 +9163,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9036,7 +9176,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Member) GetId() string {
@@ -9137,7 +9277,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9149,7 +9289,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9162,7 +9302,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Webhook) GetId() string {
@@ -9251,7 +9391,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9263,7 +9403,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9276,7 +9416,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -9296,7 +9436,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9308,7 +9448,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9321,7 +9461,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -9359,7 +9499,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9371,7 +9511,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9384,7 +9524,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Notice) GetId() string {
@@ -9478,7 +9618,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9490,7 +9630,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9503,7 +9643,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Backlog) GetNext() uint64 {
@@ -9555,7 +9695,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9567,7 +9707,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9580,7 +9720,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -9639,7 +9779,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9651,7 +9791,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9664,7 +9804,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Case) GetTenant() string {
@@ -9815,7 +9955,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9827,7 +9967,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9840,7 +9980,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Step) GetAction() string {
@@ -9938,7 +10078,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9950,7 +10090,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9963,7 +10103,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -10003,7 +10143,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10015,7 +10155,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10028,7 +10168,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *User) GetId() string {
@@ -10143,7 +10283,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10155,7 +10295,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10168,7 +10308,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Login) GetAuthn() string {
@@ -10227,7 +10367,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10239,7 +10379,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10252,7 +10392,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Provider) GetTenant() string {
@@ -10350,7 +10490,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10362,7 +10502,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10375,7 +10515,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Group) GetName() string {
@@ -10404,7 +10544,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10416,7 +10556,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10429,7 +10569,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -10469,7 +10609,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10481,7 +10621,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10494,7 +10634,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Backup) GetTarget() string {
@@ -10558,7 +10698,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10570,7 +10710,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10583,7 +10723,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -10609,7 +10749,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10621,7 +10761,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10634,7 +10774,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -10656,7 +10796,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10668,7 +10808,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10681,7 +10821,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -10718,7 +10858,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10730,7 +10870,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10743,7 +10883,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -10783,7 +10923,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10795,7 +10935,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10808,7 +10948,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -10869,7 +11009,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10881,7 +11021,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10894,7 +11034,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -10913,7 +11053,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10925,7 +11065,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10938,7 +11078,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -10964,7 +11104,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10976,7 +11116,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10989,7 +11129,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Hold) GetTenant() string {
@@ -11052,7 +11192,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11064,7 +11204,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11077,7 +11217,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -11124,7 +11264,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11136,7 +11276,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11149,7 +11289,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Policy) GetTenant() string {
@@ -11256,7 +11396,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11268,7 +11408,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11281,7 +11421,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Connector) GetName() string {
@@ -11323,7 +11463,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11335,7 +11475,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11348,7 +11488,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -11377,7 +11517,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11389,7 +11529,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11402,7 +11542,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -11443,7 +11583,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11455,7 +11595,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11468,7 +11608,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -11541,7 +11681,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11553,7 +11693,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11566,7 +11706,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -11618,7 +11758,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11630,7 +11770,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11643,7 +11783,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Quota) GetTenant() string {
@@ -11694,7 +11834,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11706,7 +11846,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11719,7 +11859,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -11770,7 +11910,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11782,7 +11922,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11795,7 +11935,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *List) GetTenant() string {
@@ -11886,7 +12026,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11898,7 +12038,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11911,7 +12051,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -11939,7 +12079,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11951,7 +12091,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11964,7 +12104,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -11998,7 +12138,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12010,7 +12150,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12023,7 +12163,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -12100,7 +12240,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12112,7 +12252,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12125,7 +12265,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Raised) GetSession() string {
@@ -12201,7 +12341,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12213,7 +12353,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12226,7 +12366,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -12268,7 +12408,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12280,7 +12420,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12293,7 +12433,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ListVersion) GetId() string {
@@ -12469,7 +12609,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12481,7 +12621,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12494,7 +12634,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ListFile) GetName() string {
@@ -12544,7 +12684,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12556,7 +12696,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12569,7 +12709,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -12982,7 +13122,17 @@ const file_command_proto_rawDesc = "" +
 	"\x06change\x18\x02 \x01(\x04R\x06change\x12\x18\n" +
 	"\aapprove\x18\x03 \x01(\bR\aapprove\":\n" +
 	"\bSetQuota\x12.\n" +
-	"\x05quota\x18\x01 \x01(\v2\x18.gatehouse.command.QuotaR\x05quota\"\xaa\x01\n" +
+	"\x05quota\x18\x01 \x01(\v2\x18.gatehouse.command.QuotaR\x05quota\">\n" +
+	"\tSetTariff\x121\n" +
+	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"\xe1\x01\n" +
+	"\x06Tariff\x12\x1a\n" +
+	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12!\n" +
+	"\fcompute_hour\x18\x02 \x01(\x04R\vcomputeHour\x12(\n" +
+	"\x10storage_gb_month\x18\x03 \x01(\x04R\x0estorageGbMonth\x12%\n" +
+	"\x0estorage_months\x18\x04 \x01(\rR\rstorageMonths\x12\x1f\n" +
+	"\vreview_hour\x18\x05 \x01(\x04R\n" +
+	"reviewHour\x12&\n" +
+	"\x0fprice_per_check\x18\x06 \x01(\x04R\rpricePerCheck\"\xaa\x01\n" +
 	"\n" +
 	"ImportList\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x128\n" +
@@ -13131,7 +13281,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xf5\x01\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xa8\x02\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -13143,7 +13293,8 @@ const file_command_proto_rawDesc = "" +
 	"\x0fsame_creator_ns\x18> \x01(\x03R\rsameCreatorNs\x12C\n" +
 	"\n" +
 	"connectors\x18A \x03(\v2#.gatehouse.command.ConnectorSecretsR\n" +
-	"connectors\"\xff\x01\n" +
+	"connectors\x121\n" +
+	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"\xff\x01\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -13750,7 +13901,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xdb\x17\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xff\x17\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -13843,7 +13994,9 @@ const file_command_proto_rawDesc = "" +
 	"\x13ADVANCE_RESCREENING\x10|\x1a\x1a\x88\xb5\x18\x05\x92\xb5\x18\x12AdvanceRescreening\x12'\n" +
 	"\rCHANGE_POLICY\x10Z\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fChangePolicy\x12'\n" +
 	"\rSETTLE_POLICY\x10[\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fSettlePolicy\x12\x1f\n" +
-	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12'\n" +
+	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12\"\n" +
+	"\n" +
+	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12'\n" +
 	"\vIMPORT_PACK\x10d\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\n" +
 	"ImportPack\x98\xb5\x18\x01\x12+\n" +
 	"\rCHANGE_MODELS\x10e\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\fChangeModels\x98\xb5\x18\x01\x123\n" +
@@ -13870,7 +14023,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 168)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 170)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -13934,257 +14087,261 @@ var file_command_proto_goTypes = []any{
 	(*ChangePolicy)(nil),                  // 59: gatehouse.command.ChangePolicy
 	(*SettlePolicy)(nil),                  // 60: gatehouse.command.SettlePolicy
 	(*SetQuota)(nil),                      // 61: gatehouse.command.SetQuota
-	(*ImportList)(nil),                    // 62: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 63: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 64: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 65: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 66: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 67: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 68: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 69: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 70: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 71: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 72: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 73: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 74: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 75: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 76: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 77: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 78: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 79: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 80: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 81: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 82: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 83: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 84: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 85: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 86: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 87: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 88: gatehouse.command.Tenant
-	(*Client)(nil),                        // 89: gatehouse.command.Client
-	(*Issuer)(nil),                        // 90: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 91: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 92: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 93: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 94: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 95: gatehouse.command.Consent
-	(*Session)(nil),                       // 96: gatehouse.command.Session
-	(*Evidence)(nil),                      // 97: gatehouse.command.Evidence
-	(*Result)(nil),                        // 98: gatehouse.command.Result
-	(*Template)(nil),                      // 99: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 100: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 101: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 102: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 103: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 104: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 105: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 106: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 107: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 108: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 109: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 110: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 111: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 112: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 113: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 114: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 115: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 116: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 117: gatehouse.command.Replay
-	(*Head)(nil),                          // 118: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 119: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 120: gatehouse.command.Authority
-	(*Ring)(nil),                          // 121: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 122: gatehouse.command.Invitation
-	(*Member)(nil),                        // 123: gatehouse.command.Member
-	(*Webhook)(nil),                       // 124: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 125: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 126: gatehouse.command.Secret
-	(*Notice)(nil),                        // 127: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 128: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 129: gatehouse.command.Triage
-	(*Case)(nil),                          // 130: gatehouse.command.Case
-	(*Step)(nil),                          // 131: gatehouse.command.Step
-	(*Desk)(nil),                          // 132: gatehouse.command.Desk
-	(*User)(nil),                          // 133: gatehouse.command.User
-	(*Login)(nil),                         // 134: gatehouse.command.Login
-	(*Provider)(nil),                      // 135: gatehouse.command.Provider
-	(*Group)(nil),                         // 136: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 137: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 138: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 139: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 140: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 141: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 142: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 143: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 144: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 145: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 146: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 147: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 148: gatehouse.command.Policy
-	(*Connector)(nil),                     // 149: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 150: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 151: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 152: gatehouse.command.Standing
-	(*Proposal)(nil),                      // 153: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 154: gatehouse.command.Quota
-	(*Usage)(nil),                         // 155: gatehouse.command.Usage
-	(*List)(nil),                          // 156: gatehouse.command.List
-	(*ListContent)(nil),                   // 157: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 158: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 159: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 160: gatehouse.command.Raised
-	(*Identity)(nil),                      // 161: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 162: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 163: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 164: gatehouse.command.Judgement
-	nil,                                   // 165: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 166: gatehouse.command.Event.FactsEntry
-	nil,                                   // 167: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 168: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 169: google.protobuf.EnumValueOptions
+	(*SetTariff)(nil),                     // 62: gatehouse.command.SetTariff
+	(*Tariff)(nil),                        // 63: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 64: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 65: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 66: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 67: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 68: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 69: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 70: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 71: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 72: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 73: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 74: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 75: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 76: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 77: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 78: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 79: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 80: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 81: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 82: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 83: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 84: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 85: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 86: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 87: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 88: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 89: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 90: gatehouse.command.Tenant
+	(*Client)(nil),                        // 91: gatehouse.command.Client
+	(*Issuer)(nil),                        // 92: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 93: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 94: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 95: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 96: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 97: gatehouse.command.Consent
+	(*Session)(nil),                       // 98: gatehouse.command.Session
+	(*Evidence)(nil),                      // 99: gatehouse.command.Evidence
+	(*Result)(nil),                        // 100: gatehouse.command.Result
+	(*Template)(nil),                      // 101: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 102: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 103: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 104: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 105: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 106: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 107: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 108: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 109: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 110: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 111: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 112: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 113: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 114: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 115: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 116: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 117: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 118: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 119: gatehouse.command.Replay
+	(*Head)(nil),                          // 120: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 121: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 122: gatehouse.command.Authority
+	(*Ring)(nil),                          // 123: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 124: gatehouse.command.Invitation
+	(*Member)(nil),                        // 125: gatehouse.command.Member
+	(*Webhook)(nil),                       // 126: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 127: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 128: gatehouse.command.Secret
+	(*Notice)(nil),                        // 129: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 130: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 131: gatehouse.command.Triage
+	(*Case)(nil),                          // 132: gatehouse.command.Case
+	(*Step)(nil),                          // 133: gatehouse.command.Step
+	(*Desk)(nil),                          // 134: gatehouse.command.Desk
+	(*User)(nil),                          // 135: gatehouse.command.User
+	(*Login)(nil),                         // 136: gatehouse.command.Login
+	(*Provider)(nil),                      // 137: gatehouse.command.Provider
+	(*Group)(nil),                         // 138: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 139: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 140: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 141: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 142: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 143: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 144: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 145: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 146: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 147: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 148: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 149: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 150: gatehouse.command.Policy
+	(*Connector)(nil),                     // 151: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 152: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 153: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 154: gatehouse.command.Standing
+	(*Proposal)(nil),                      // 155: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 156: gatehouse.command.Quota
+	(*Usage)(nil),                         // 157: gatehouse.command.Usage
+	(*List)(nil),                          // 158: gatehouse.command.List
+	(*ListContent)(nil),                   // 159: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 160: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 161: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 162: gatehouse.command.Raised
+	(*Identity)(nil),                      // 163: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 164: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 165: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 166: gatehouse.command.Judgement
+	nil,                                   // 167: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 168: gatehouse.command.Event.FactsEntry
+	nil,                                   // 169: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 170: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 171: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	165, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	166, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	106, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	88,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	89,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	88,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	89,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	89,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	96,  // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	91,  // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	97,  // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	98,  // 15: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	99,  // 16: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	129, // 17: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	167, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	168, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	108, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	90,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	91,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	90,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	91,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	91,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	98,  // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	93,  // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	99,  // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	100, // 15: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	101, // 16: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	131, // 17: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	15,  // 18: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	66,  // 19: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	68,  // 20: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	167, // 21: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	68,  // 19: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	70,  // 20: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	169, // 21: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	15,  // 22: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	68,  // 23: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	70,  // 23: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	15,  // 24: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	129, // 25: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	66,  // 26: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	168, // 27: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	131, // 25: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	68,  // 26: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	170, // 27: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	28,  // 28: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	116, // 29: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	91,  // 30: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	99,  // 31: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	119, // 32: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	120, // 33: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	118, // 29: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	93,  // 30: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	101, // 31: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	121, // 32: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	122, // 33: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	39,  // 34: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	121, // 35: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	122, // 36: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	123, // 37: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	124, // 38: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	123, // 35: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	124, // 36: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	125, // 37: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	126, // 38: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	51,  // 39: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	133, // 40: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	134, // 41: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	135, // 40: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	136, // 41: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	56,  // 42: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	135, // 43: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	148, // 44: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	154, // 45: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	162, // 46: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	91,  // 47: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	158, // 48: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 49: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	66,  // 50: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	164, // 51: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	160, // 52: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	160, // 53: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	129, // 54: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	72,  // 55: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	73,  // 56: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	72,  // 57: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	160, // 58: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	15,  // 59: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	129, // 60: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	77,  // 61: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	15,  // 62: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	129, // 63: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	91,  // 64: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	160, // 65: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	92,  // 66: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	81,  // 67: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	86,  // 68: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	117, // 69: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	150, // 70: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	90,  // 71: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	93,  // 72: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	94,  // 73: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	95,  // 74: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	97,  // 75: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	105, // 76: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	101, // 77: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	105, // 78: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	104, // 79: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	104, // 80: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	106, // 81: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	106, // 82: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 83: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	106, // 84: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	106, // 85: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	109, // 86: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	110, // 87: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	113, // 88: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	113, // 89: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	113, // 90: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 91: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	126, // 92: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	124, // 93: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	129, // 94: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 95: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	131, // 96: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	97,  // 97: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	131, // 98: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 99: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	90,  // 100: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	136, // 101: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	138, // 102: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	139, // 103: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	141, // 104: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	141, // 105: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	141, // 106: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 107: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 108: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	146, // 109: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 110: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 111: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	125, // 112: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	149, // 113: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	126, // 114: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 115: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 116: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	153, // 117: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	2,   // 118: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	162, // 119: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	162, // 120: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	162, // 121: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	159, // 122: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	158, // 123: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	153, // 124: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	157, // 125: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	129, // 126: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	163, // 127: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 128: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 129: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	158, // 130: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 131: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	153, // 132: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	169, // 133: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	169, // 134: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	169, // 135: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	136, // [136:136] is the sub-list for method output_type
-	136, // [136:136] is the sub-list for method input_type
-	136, // [136:136] is the sub-list for extension type_name
-	133, // [133:136] is the sub-list for extension extendee
-	0,   // [0:133] is the sub-list for field type_name
+	137, // 43: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	150, // 44: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	156, // 45: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	63,  // 46: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	164, // 47: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	93,  // 48: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	160, // 49: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 50: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	68,  // 51: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	166, // 52: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	162, // 53: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	162, // 54: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	131, // 55: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	74,  // 56: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	75,  // 57: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	74,  // 58: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	162, // 59: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	15,  // 60: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	131, // 61: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	79,  // 62: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	15,  // 63: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	131, // 64: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	93,  // 65: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	162, // 66: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	94,  // 67: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	83,  // 68: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	88,  // 69: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	119, // 70: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	152, // 71: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	63,  // 72: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	92,  // 73: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	95,  // 74: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	96,  // 75: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	97,  // 76: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	99,  // 77: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	107, // 78: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	103, // 79: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	107, // 80: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	106, // 81: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	106, // 82: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	108, // 83: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	108, // 84: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 85: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	108, // 86: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	108, // 87: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	111, // 88: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	112, // 89: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	115, // 90: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	115, // 91: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	115, // 92: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 93: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	128, // 94: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	126, // 95: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	131, // 96: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 97: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	133, // 98: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	99,  // 99: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	133, // 100: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 101: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	92,  // 102: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	138, // 103: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	140, // 104: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	141, // 105: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	143, // 106: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	143, // 107: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	143, // 108: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 109: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 110: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	148, // 111: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 112: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 113: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	127, // 114: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	151, // 115: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	128, // 116: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 117: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 118: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	155, // 119: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	2,   // 120: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	164, // 121: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	164, // 122: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	164, // 123: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	161, // 124: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	160, // 125: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	155, // 126: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	159, // 127: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	131, // 128: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	165, // 129: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 130: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 131: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	160, // 132: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 133: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	155, // 134: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	171, // 135: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	171, // 136: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	171, // 137: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	138, // [138:138] is the sub-list for method output_type
+	138, // [138:138] is the sub-list for method input_type
+	138, // [138:138] is the sub-list for extension type_name
+	135, // [135:138] is the sub-list for extension extendee
+	0,   // [0:135] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -14199,7 +14356,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   168,
+			NumMessages:   170,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -74,6 +74,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Connector.url_sum":            5,
 	"Connector.fields":             5,
 	"Tenant.connectors":            5,
+	"Tenant.tariff":                5,
 	"ConnectorSecrets.name":        5,
 	"ConnectorSecrets.secrets":     5,
 	"ListLoss.entries":             5,

@@ -200,6 +200,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.resolvePendingPolicy(p)
 	case *command.SetQuota:
 		return a.setQuota(p.Quota)
+	case *command.SetTariff:
+		return a.setTariff(p.Tariff)
 	case *command.ImportPack:
 		return a.importPack(p)
 	case *command.ChangeModels:

@@ -32,6 +32,11 @@ func (g *generator) policyMove() {
 	}
 }
 
+func (g *generator) tariffMove() {
+	g.step(g.command(command.Type_SET_TARIFF, "ten_a", &command.SetTariff{
+		Tariff: &command.Tariff{Currency: oneOf(g, "EUR", "EUR", "CHF", "euro"), ReviewHour: uint64(g.r.IntN(1e8)), StorageMonths: 60}}))
+}
+
 func (g *generator) connectorMove() {
 	name := oneOf(g, "registry", "credit")
 	g.step(g.command(command.Type_CHANGE_CONNECTOR_SECRET, "ten_a",

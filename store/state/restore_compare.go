@@ -94,6 +94,9 @@ func (h *restoreMerger) reportCluster() error {
 		} else if then != nil && !proto.Equal(&command.Tenant{Connectors: then.Connectors}, &command.Tenant{Connectors: now.Connectors}) {
 			h.reportKeys()
 		}
+		if then != nil && !proto.Equal(then.Tariff, now.Tariff) {
+			h.report.add(tenantKept, now.Id, "tariff", "The tariff is the newest one.")
+		}
 		if then != nil && then.SameCreatorNs != now.SameCreatorNs {
 			h.report.add(tenantKept, now.Id, "", "The warning about a later four-eyes approval by two credentials with one creator stays.")
 		}

@@ -99,6 +99,8 @@ func Routes() []Route {
 		{"setRelationship", "PUT", "/v1/subjects/{subject}/relationship", []Role{Operator, Compliance}, "subject.relationship", 0},
 		{"getScreeningHistory", "GET", "/v1/subjects/{subject}/screening", []Role{Compliance, Reviewer}, "access.subject", 0},
 		{"exportSubject", "GET", "/v1/subjects/{subject}/export", []Role{Compliance}, "subject.export", 0},
+		{"getTariff", "GET", "/v1/tariff", []Role{Auditor, TenantAdmin, Compliance}, "", 0},
+		{"setTariff", "PUT", "/v1/tariff", []Role{TenantAdmin}, "config.tariff", 0},
 		{"getRetention", "GET", "/v1/retention", []Role{Auditor, TenantAdmin, Compliance}, "", 0},
 		{"setRetention", "PUT", "/v1/retention", []Role{TenantAdmin, Compliance}, "config.propose", 0},
 		{"approveRetention", "POST", "/v1/retention/approve", []Role{TenantAdmin, Compliance}, "config.approve", 0},

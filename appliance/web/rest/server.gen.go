@@ -398,6 +398,12 @@ type ServerInterface interface {
 	// GetSupport What only this node can tell the vendor's support
 	// (GET /v1/support)
 	GetSupport(w http.ResponseWriter, r *http.Request)
+	// GetTariff The prices from which costs are estimated
+	// (GET /v1/tariff)
+	GetTariff(w http.ResponseWriter, r *http.Request)
+	// SetTariff Set the prices from which costs are estimated
+	// (PUT /v1/tariff)
+	SetTariff(w http.ResponseWriter, r *http.Request)
 	// ListTenants All tenants
 	// (GET /v1/tenants)
 	ListTenants(w http.ResponseWriter, r *http.Request)
@@ -5160,6 +5166,34 @@ func (siw *ServerInterfaceWrapper) GetSupport(w http.ResponseWriter, r *http.Req
 	handler.ServeHTTP(w, r)
 }
 
+// GetTariff operation middleware
+func (siw *ServerInterfaceWrapper) GetTariff(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetTariff(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// SetTariff operation middleware
+func (siw *ServerInterfaceWrapper) SetTariff(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetTariff(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // ListTenants operation middleware
 func (siw *ServerInterfaceWrapper) ListTenants(w http.ResponseWriter, r *http.Request) {
 
@@ -6093,6 +6127,8 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/subjects/{subject}/relationship", wrapper.SetRelationship)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/subjects/{subject}/screening", wrapper.GetScreeningHistory)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/support", wrapper.GetSupport)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tariff", wrapper.GetTariff)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tariff", wrapper.SetTariff)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants", wrapper.ListTenants)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants", wrapper.CreateTenant)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/quota", wrapper.SetQuota)

@@ -1,0 +1,25 @@
+package state
+
+import (
+	"strings"
+
+	"gatehouse/store/command"
+)
+
+// IsCurrency reports whether code has the form of an ISO 4217 code. There is no list, because currencies come and go.
+func IsCurrency(code string) bool {
+	return len(code) == 3 && strings.Trim(code, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""
+}
+
+// setTariff replaces the tenant's prices. They are kept apart from its settings, so that neither change voids the other.
+func (a *applier) setTariff(tariff *command.Tariff) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	if !IsCurrency(tariff.GetCurrency()) {
+		return refuse(Malformed)
+	}
+	t.Tariff, a.answer.Id = tariff, a.Tenant
+	return a.store(tenants, key(a.Tenant), t)
+}
