@@ -1,6 +1,6 @@
 // Package gatehouse embeds the third-party files of the single binary: the inference runtime with its C++
-// libraries, the picture decoders, the default model pack, the font and photographs for specimens, and all
-// licences. `make assets` downloads and verifies them; nothing is downloaded later.
+// libraries, the picture decoders, the default model pack, the font and photographs for specimens, the fonts of
+// reports, and all licences. `make assets` downloads and verifies them; nothing is downloaded later.
 package gatehouse
 
 import (
@@ -98,12 +98,17 @@ func (a Asset) Open() ([]byte, error) {
 			return nil, fmt.Errorf("%s %w", a, ErrAsset)
 		}
 	}
+	return verified(string(a), b)
+}
+
+// verified returns b if it has the hash that the build recorded for name.
+func verified(name string, b []byte) ([]byte, error) {
 	var want map[string]string
 	if err := json.Unmarshal(sums, &want); err != nil {
 		return nil, fmt.Errorf("sums.json %w", ErrAsset)
 	}
-	if sum := sha256.Sum256(b); hex.EncodeToString(sum[:]) != want[string(a)] {
-		return nil, fmt.Errorf("%s %w", a, ErrAsset)
+	if sum := sha256.Sum256(b); hex.EncodeToString(sum[:]) != want[name] {
+		return nil, fmt.Errorf("%s %w", name, ErrAsset)
 	}
 	return b, nil
 }

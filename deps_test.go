@@ -22,12 +22,13 @@ var mayImport = map[string][]string{
 	"installer": {"store/disk", "store/keys"},
 
 	// Imports within appliance go one way: each group may use only groups that are listed above it.
-	"appliance/api":         {},
-	"appliance/client":      {"appliance/api", "engine/picture/format"},
-	"appliance/base":        {"engine/picture/format", "store"},
-	"appliance/kyc":         {"appliance/base", "cluster", "engine", "store"},
-	"appliance/account":     {"appliance/base", "cluster", "store"},
-	"appliance/ops":         {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui/printable", "ui/document"},
+	"appliance/api":     {},
+	"appliance/client":  {"appliance/api", "engine/picture/format"},
+	"appliance/base":    {"engine/picture/format", "store"},
+	"appliance/kyc":     {"appliance/base", "cluster", "engine", "store"},
+	"appliance/account": {"appliance/base", "cluster", "store"},
+	"appliance/ops": {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api",
+		"cluster", "engine", "store", "ui/printable", "ui/document"},
 	"appliance/web":         {"appliance/ops", "appliance/account", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "engine", "store", "ui"},
 	"appliance/offline":     {"appliance/ops", "appliance/kyc", "appliance/base", "appliance/api", "cluster", "store"},
 	"appliance/diagnostics": {"appliance/offline", "appliance/client", "appliance/api", "engine", "store", "ui/printable"},
@@ -38,6 +39,7 @@ var mayImport = map[string][]string{
 	"appliance/appliancetest": {"appliance", "engine", "store"}, // starts a node for tests
 
 	"engine/enginetest": {"engine"},
+	"ui/document":       {"", "ui/printable"}, // the fonts are among the embedded files
 
 	"cmd/gatehouse": {"", "appliance", "installer", "engine", "store"},
 	"cmd/assets":    {"engine"},             // writes the packs that the engine reads

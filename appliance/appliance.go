@@ -89,6 +89,8 @@ type Config struct {
 	AcceptSpecimens bool
 	// Demo creates or opens a demo directory, whose console has a sign-in without credentials (checkDemo).
 	Demo bool
+	// FontsDir is a folder with fonts for the scripts that the built-in fonts of PDF reports lack.
+	FontsDir string
 	// BackupEvery is the interval at which new log entries are backed up. The default is 10 s.
 	BackupEvery time.Duration
 	// Renewals is the key rotation schedule.

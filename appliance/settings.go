@@ -14,7 +14,7 @@ func (n *Node) supportSettings() map[string]string {
 		"peer": n.Peer, "peer_listen": n.PeerListen, "node_name": n.Name,
 		"queue": fmt.Sprint(n.Queue), "stall": n.Stall.String(), "reserve_bytes": fmt.Sprint(n.Reserve), "workers": fmt.Sprint(n.engine.Workers()),
 		"applicant_days": fmt.Sprint(n.Attempts.Keep.Hours() / 24), "applicant_documents": fmt.Sprint(n.Attempts.Documents),
-		"accept_specimens": fmt.Sprint(n.AcceptSpecimens), "demo": fmt.Sprint(n.Demo),
+		"accept_specimens": fmt.Sprint(n.AcceptSpecimens), "demo": fmt.Sprint(n.Demo), "fonts_dir": n.FontsDir,
 		"forward": strings.Join(n.Forward, " "), "webhook_allow": fmt.Sprint(n.WebhookNetworks),
 		"webhook_ca": n.WebhookAuthority, "provider_allow": fmt.Sprint(n.ProviderNetworks),
 		"processors": fmt.Sprint(runtime.NumCPU()), "gomaxprocs": fmt.Sprint(runtime.GOMAXPROCS(0)),

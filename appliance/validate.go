@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/web/https"
+	"gatehouse/ui/document"
 )
 
 // SettingError is a problem with one setting of a node.
@@ -167,6 +168,9 @@ func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
 		if names := cert.MissingNames(c.certificateConfig()); len(names) > 0 {
 			all.add("name", fmt.Errorf("the node's certificate does not include %s: see 'gatehouse help run'", strings.Join(names, ", ")))
 		}
+	}
+	for _, err := range document.NewFonts(c.FontsDir).Problems() {
+		all.add("fonts-dir", err)
 	}
 	sinks, _ := forwarding.ParseSinks(c.Forward) // validate reports the error
 	for _, sink := range sinks {

@@ -1,5 +1,5 @@
 // Command assets makes build/assets from the packages pinned in assets.lock:
-// the inference runtime, the default model pack, the font, the samples and
+// the inference runtime, the default model pack, the fonts, the samples and
 // every licence text. It is the only step of a build that fetches anything,
 // and a changed byte anywhere stops it with the name of the file.
 package main

@@ -2,9 +2,20 @@
 //
 // A Document says what a report contains, not how it looks. Every string in it is plain text: markup has no
 // effect, a line feed starts a new line, and control characters and bidi overrides are shown by their code points.
+//
+// A PDF file is made in steps: layout turns blocks into rows, with texts from shaper and wrap; paginator draws the
+// rows on pages; file writes the objects. Shaping is that of go-text/typesetting, and subsetting that of
+// tdewolff/font. These are the libraries below tdewolff/canvas, which cannot be linked itself: it imports a module
+// that has no licence file, and one under the LGPL.
 package document
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"golang.org/x/text/language"
+)
 
 // Document is a report.
 type Document struct {
@@ -23,6 +34,15 @@ type Document struct {
 	// Summary stands between the title and the first section.
 	Summary  []Block
 	Sections []Section
+}
+
+// language returns the document's language as a well-formed tag.
+func (d *Document) language() string {
+	tag, err := language.Parse(d.Language)
+	if err != nil {
+		return "en"
+	}
+	return tag.String()
 }
 
 // Section is a numbered part of a document.
@@ -87,10 +107,20 @@ type Fact struct {
 // Table is a table whose head is repeated on every page. The widths of its columns follow from their contents.
 type Table struct {
 	Columns []Column
-	// Rows have at most one text for each column.
-	Rows [][]Text
+	Rows    [][]Text
 	// Empty is shown instead of a table without rows. The default is "None."
 	Empty string
+}
+
+func (t Table) emptyText() string { return cmp.Or(t.Empty, "None.") }
+
+// allColumns returns at least one column, and adds untitled ones if a row is too long, so that no text is lost.
+func (t Table) allColumns() []Column {
+	n := max(len(t.Columns), 1)
+	for _, r := range t.Rows {
+		n = max(n, len(r))
+	}
+	return slices.Concat(t.Columns, make([]Column, n-len(t.Columns)))
 }
 
 // Column is a column of a table.

@@ -171,6 +171,7 @@ func configSections() []configSection {
 		{"Copies of the audit log for the bank's log collection", []string{"forward"}},
 		{"What the node may connect to", []string{"webhook-allow", "webhook-ca", "provider-allow"}},
 		{"Faces of people who were not approved", []string{"applicant-days", "applicant-documents"}},
+		{"Fonts for PDF reports, beyond Latin, Greek, Cyrillic, Arabic and Hebrew", []string{"fonts-dir"}},
 		{"Demonstrations", []string{cli.AcceptSpecimensFlag, "demo"}},
 		{"The node's log", []string{"log-level", "log-format"}},
 	}
