@@ -48,6 +48,7 @@ import (
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/ui/document"
 )
 
 // Config holds the settings of a node.
@@ -152,6 +153,7 @@ type Node struct {
 	archive     *archiver.Archiver
 	webhooks    *webhook.Notifier
 	connectors  *connector.Service
+	fonts       *document.Fonts
 	staff       *staff.Service
 	metrics     *health.Metrics
 	cert        *https.Certificate

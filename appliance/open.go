@@ -48,6 +48,7 @@ import (
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/ui/document"
 )
 
 // openKeys reads or creates node.json, opens the key store, and unseals it if a key file is available.
@@ -243,6 +244,10 @@ func (n *Node) openServices() error {
 	if n.AcceptSpecimens {
 		n.Log.Warn("specimens are accepted as identities; never run with --accept-specimens in production")
 		n.verifier = n.verifier.WithSpecimenWaiver()
+	}
+	n.fonts = document.NewFonts(n.FontsDir)
+	for _, err := range n.fonts.Problems() {
+		n.Log.Warn("PDF reports will lack a font of --fonts-dir", "error", err)
 	}
 	n.rollout = n.newRollout()
 	n.kyc, n.pipeline = kyc.New(n.kycConfig())

@@ -4,9 +4,9 @@
 // effect, a line feed starts a new line, and control characters and bidi overrides are shown by their code points.
 //
 // A PDF file is made in steps: layout turns blocks into rows, with texts from shaper and wrap; paginator draws the
-// rows on pages; file writes the objects. Shaping is that of go-text/typesetting, and subsetting that of
-// tdewolff/font. These are the libraries below tdewolff/canvas, which cannot be linked itself: it imports a module
-// that has no licence file, and one under the LGPL.
+// rows on pages; file writes the objects. Shaping is that of go-text/typesetting, and TrueType subsetting that
+// of tdewolff/font. These are the libraries below tdewolff/canvas, which cannot be linked itself: it imports a
+// module that has no licence file, and one under the LGPL.
 package document
 
 import (

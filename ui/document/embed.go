@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
-	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -45,8 +44,8 @@ func (e *embeddedFont) code(g glyph) int {
 	if !ok {
 		code = len(e.ids)
 		e.codes[meaning{g.id, g.text}] = code
-		width := float64(e.face.metrics.HorizontalAdvance(font.GID(g.id))) * 1000 / float64(e.face.Upem())
-		e.ids, e.texts, e.widths = append(e.ids, g.id), append(e.texts, g.text), append(e.widths, int(math.Round(width)))
+		width := e.face.thousandths(e.face.metrics.HorizontalAdvance(font.GID(g.id)))
+		e.ids, e.texts, e.widths = append(e.ids, g.id), append(e.texts, g.text), append(e.widths, width)
 	}
 	return code
 }
@@ -58,8 +57,8 @@ func (e *embeddedFont) write(f *file) (ref, error) {
 		return 0, err
 	}
 	var kind, program string
-	if s.isCFF {
-		kind, program = "/CIDFontType0", fmt.Sprintf("/FontFile3 %v", f.addCompressed("/Subtype/OpenType", s.program))
+	if e.face.isCFF {
+		kind, program = "/CIDFontType0", fmt.Sprintf("/FontFile3 %v", f.addCompressed("/Subtype/CIDFontType0C", s.program))
 	} else {
 		kind, program = "/CIDFontType2/CIDToGIDMap/Identity", fmt.Sprintf("/FontFile2 %v", f.addCompressed(fmt.Sprintf("/Length1 %d", len(s.program)), s.program))
 	}

@@ -15,7 +15,6 @@ import (
 
 	"github.com/go-text/typesetting/font"
 	"github.com/go-text/typesetting/font/opentype"
-	sfnt "github.com/tdewolff/font"
 
 	"gatehouse"
 )
@@ -59,6 +58,8 @@ type typeface struct {
 	path string
 	data []byte
 	cut  cut
+	// isCFF says that the outlines are PostScript ones, not TrueType.
+	isCFF bool
 }
 
 // fontError is a failure that one font file caused.
@@ -169,7 +170,7 @@ func readTypeface(path string) (*typeface, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A font that cannot be embedded, such as one of bitmaps, is better named now than in every document.
+	// A font that cannot be embedded is better named now than in every document.
 	_, err = t.subset([]uint16{0})
 	return t, err
 }
@@ -182,40 +183,12 @@ func parseTypeface(path string, data []byte) (*typeface, error) {
 		if err != nil {
 			return err
 		}
+		has := func(table string) bool { return loaders[0].HasTable(opentype.MustNewTag(table)) }
+		if has("COLR") || has("CBDT") || has("sbix") || has("SVG ") {
+			return errors.New("it is a colour font")
+		}
+		t.isCFF = has("CFF ") || has("CFF2")
 		t.Font, err = font.NewFont(loaders[0])
 		return err
 	})
-}
-
-// subset is a font program with only the glyphs that a document uses.
-type subset struct {
-	program []byte
-	isCFF   bool
-	// The bounding box, ascent and descent are in thousandths of an em.
-	box             [4]int
-	ascent, descent int
-}
-
-// subset returns a font whose glyph i is glyph ids[i] of t.
-func (t *typeface) subset(ids []uint16) (s subset, err error) {
-	err = guard(t.path, func() error {
-		// Subsetting modifies the parsed font, so each document parses its own copy.
-		whole, err := sfnt.ParseSFNT(bytes.Clone(t.data), 0)
-		if err != nil {
-			return err
-		}
-		scale := func(v int16) int { return int(v) * 1000 / int(t.Upem()) }
-		s.box = [4]int{scale(whole.Head.XMin), scale(whole.Head.YMin), scale(whole.Head.XMax), scale(whole.Head.YMax)}
-		s.ascent, s.descent, s.isCFF = scale(whole.Hhea.Ascender), scale(whole.Hhea.Descender), whole.IsCFF
-		if whole.IsCFF {
-			whole.CFF.SetGlyphNames(nil)
-		}
-		part, err := whole.Subset(slices.Clone(ids), sfnt.SubsetOptions{Tables: sfnt.KeepPDFTables})
-		if err != nil {
-			return err
-		}
-		s.program = part.Write()
-		return nil
-	})
-	return s, err
 }
