@@ -44,7 +44,7 @@ NFPM        := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 run: gatehouse
 	@sh cmd/run.sh
 
-gatehouse: $(SOURCES) $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.*) build/assets/sums.json | deps assets
+gatehouse: $(SOURCES) assets.lock $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.*) build/assets/sums.json | deps assets
 	go build -trimpath -ldflags='-s -w' -o $@ ./cmd/gatehouse
 	@./$@ version
 

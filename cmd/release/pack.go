@@ -1,6 +1,7 @@
 package main
 
 import (
+	"debug/buildinfo"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse"
 	"gatehouse/installer/bundle"
 )
 
@@ -37,7 +39,11 @@ func pack(program string, files []string) error {
 	if len(p.Keys) == 0 {
 		fmt.Println("This program trusts no release keys: whoever runs it cannot upgrade it. KEYS= names the file that has them.")
 	}
-	sbom, err := components(program, p.Version, "assets.lock")
+	info, err := buildinfo.ReadFile(program)
+	if err != nil {
+		return err
+	}
+	sbom, err := gatehouse.SBOM(info, p.Version)
 	if err != nil {
 		return err
 	}

@@ -1,13 +1,16 @@
-package main
+package gatehouse
 
 import (
-	"debug/buildinfo"
+	_ "embed"
 	"encoding/json"
 	"fmt"
 	"net/url"
-	"os"
+	"runtime/debug"
 	"strings"
 )
+
+//go:embed assets.lock
+var assetsLock []byte
 
 // bom is a CycloneDX 1.6 bill of materials (ECMA-424). It has no timestamp or serial number, so that it is
 // reproducible.
@@ -53,19 +56,12 @@ type lockFile struct {
 	}
 }
 
-// components lists a program's Go modules, as it reports them, and the pinned third-party files.
-func components(program, version, lock string) ([]byte, error) {
-	info, err := buildinfo.ReadFile(program)
-	if err != nil {
-		return nil, err
-	}
-	b, err := os.ReadFile(lock)
-	if err != nil {
-		return nil, err
-	}
+// SBOM lists the components of a build in CycloneDX format: its Go modules and the pinned third-party files. A
+// release ships the list, and a node puts it into the evidence for an audit.
+func SBOM(info *debug.BuildInfo, version string) ([]byte, error) {
 	var pinned lockFile
-	if err := json.Unmarshal(b, &pinned); err != nil {
-		return nil, fmt.Errorf("%s: %w", lock, err)
+	if err := json.Unmarshal(assetsLock, &pinned); err != nil {
+		return nil, fmt.Errorf("assets.lock: %w", err)
 	}
 	list := bom{Format: "CycloneDX", Spec: "1.6", Version: 1,
 		Metadata: metadata{component{Type: "application", Name: "gatehouse", Version: version, Licences: licensed("Apache-2.0")}}}
@@ -82,7 +78,7 @@ func components(program, version, lock string) ([]byte, error) {
 		list.Components = append(list.Components, component{Type: "library", Name: a.Package, Version: a.Version, PURL: purl(a.Kind, a.Package, a.Version),
 			Hashes: []digest{{"SHA-256", a.SHA256}}, Licences: licensed(a.Licence), Origin: a.Upstream})
 	}
-	b, err = json.MarshalIndent(list, "", "  ")
+	b, err := json.MarshalIndent(list, "", "  ")
 	return append(b, '\n'), err
 }
 
