@@ -1,0 +1,106 @@
+package auditlog
+
+import (
+	"context"
+	"slices"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/state"
+)
+
+// Trail holds the events of one epoch of a log that match a query, oldest first. Each was verified against the tree
+// of Size leaves.
+type Trail struct {
+	Epoch  int64
+	Origin string
+	Size   int64
+	Events []Event
+
+	log string
+}
+
+// Event is an event with its hash in the log's tree.
+type Event struct {
+	*audit.Leaf
+	Hash tlog.Hash
+}
+
+// Trails returns the events that match any of the queries, for each epoch that has some, oldest first. A restore
+// starts a new epoch, so a person's history can span several. Trails neither waits for the cluster nor records
+// the access: the caller must have done both.
+func (l *Service) Trails(ctx context.Context, log string, queries ...Query) (all []*Trail, err error) {
+	var present uint64
+	if err := l.State.View(func(v *state.View) error { present = v.Epoch(); return nil }); err != nil {
+		return nil, err
+	}
+	for epoch := uint64(1); epoch <= present; epoch++ {
+		t := &Trail{Epoch: int64(epoch), log: log}
+		if epoch < present {
+			t.log = state.EpochLogName(log, epoch)
+		}
+		if err := l.fillTrail(ctx, t, queries); err != nil {
+			return nil, damagedError(err, t.Origin)
+		}
+		if len(t.Events) > 0 {
+			all = append(all, t)
+		}
+	}
+	return all, nil
+}
+
+func (l *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) error {
+	log := l.State.Log(t.log)
+	h, err := log.Head()
+	if err != nil || h.Size == 0 {
+		return err
+	}
+	t.Origin, t.Size = h.Origin, h.Size
+	root, err := audit.Root(h.Size, log)
+	if err != nil {
+		return err
+	}
+	seen := map[int64]bool{}
+	for _, q := range queries {
+		found, err := l.finder.findAll(ctx, t.log, h, q.terms()...)
+		if err != nil {
+			return err
+		}
+		for _, seq := range found {
+			if seen[seq] {
+				continue
+			}
+			b, matches, err := l.readVerifiedEvent(log, h.Size, root, seq, &q)
+			if err != nil {
+				return err
+			}
+			if seen[seq] = matches; !matches {
+				continue
+			}
+			leaf, err := audit.DecodeLeaf(b)
+			if err != nil {
+				return err
+			}
+			t.Events = append(t.Events, Event{leaf, tlog.RecordHash(b)})
+		}
+	}
+	slices.SortFunc(t.Events, func(a, b Event) int { return int(a.Seq - b.Seq) })
+	return nil
+}
+
+// SignTrail returns a signed checkpoint that covers the events of a trail.
+func (l *Service) SignTrail(t *Trail) ([]byte, error) {
+	s, err := l.signCheckpointAt(t.log, t.Origin, t.Size)
+	return s.note, err
+}
+
+// Disclose returns a personal value that an event of a tenant's trail commits to. It returns "" if there is none,
+// or if the person was erased.
+func (l *Service) Disclose(tenant string, t *Trail, e Event, field string) (string, error) {
+	all, err := l.decryptOpenings(tenant, t.log, e.Leaf)
+	if i := slices.IndexFunc(all, func(o audit.Opening) bool { return o.Field == field }); i >= 0 {
+		return all[i].Value, err
+	}
+	return "", err
+}
