@@ -15,7 +15,7 @@ const Retake = "retake"
 type Reason struct{ Code, Outcome, Text string }
 
 // Reasons returns all reasons that a reviewer can give.
-func (s *Service) Reasons() []Reason {
+func Reasons() []Reason {
 	return []Reason{
 		{"same_person", state.Approved, "The document is genuine and belongs to the person"},
 		{"confirmed", state.Approved, "The identity was confirmed in another way"},
@@ -62,7 +62,7 @@ func FitsSlot(reason, slot string) bool {
 // checkReason checks that code is a valid reason for outcome.
 func (s *Service) checkReason(code, outcome string) error {
 	var codes []string
-	for _, r := range s.Reasons() {
+	for _, r := range Reasons() {
 		if r.Outcome == outcome {
 			codes = append(codes, r.Code)
 		}

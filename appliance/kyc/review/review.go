@@ -216,6 +216,15 @@ func (s *Service) Get(ctx context.Context, c access.Caller, of string) (*Case, e
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
+	out, err := s.CaseOf(c, of)
+	if err != nil {
+		return nil, err
+	}
+	return out, s.store.AuditAccess(ctx, c, out.Subject, caseEvent(c, audit.AccessCase, out.Case))
+}
+
+// CaseOf is Get for a caller who records the access to this person itself.
+func (s *Service) CaseOf(c access.Caller, of string) (*Case, error) {
 	row, now, err := s.loadCase(c.Tenant, of)
 	if err != nil {
 		return nil, err
@@ -254,10 +263,8 @@ func (s *Service) Get(ctx context.Context, c access.Caller, of string) (*Case, e
 	if err := s.addCustomer(out); err != nil {
 		return nil, err
 	}
-	if out.Before, err = s.store.EarlierDecisions(&command.Session{Id: row.Session, Tenant: row.Tenant, Subject: row.Subject}); err != nil {
-		return nil, err
-	}
-	return out, s.store.AuditAccess(ctx, c, row.Subject, caseEvent(c, audit.AccessCase, row))
+	out.Before, err = s.store.EarlierDecisions(&command.Session{Id: row.Session, Tenant: row.Tenant, Subject: row.Subject})
+	return out, err
 }
 
 // Label returns the name and reference of a session, for a caller whose access to it has just been recorded.

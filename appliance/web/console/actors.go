@@ -10,19 +10,8 @@ import (
 )
 
 // actorName returns the name of one of the tenant's users or API clients, or "" for any other actor.
-func (v *requestContext) actorName(actor string) (name string) {
-	if id.Check(id.User, actor) == nil {
-		if name = v.Staff.Name(v.who.Tenant, actor); name == actor { // a user of another tenant
-			return ""
-		}
-		return name
-	}
-	_ = v.State.View(func(s *state.View) error { // without a name, the page still shows the ID
-		c, err := s.Client(v.who.Tenant, actor)
-		name = c.GetName()
-		return err
-	})
-	return name
+func (v *requestContext) actorName(actor string) string {
+	return v.Staff.ActorName(v.who.Tenant, actor)
 }
 
 // actorLabel returns an actor's name, or its ID if it has none.

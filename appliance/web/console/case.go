@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -86,7 +87,7 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1
 		for i, r := range p.Decision.Reasons {
-			p.Decision.Reasons[i].Text = withoutAdvice(r.Text)
+			p.Decision.Reasons[i].Text = wording.WithoutAdvice(r.Text)
 		}
 	}
 	if c.Follows != "" {
@@ -100,22 +101,12 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		p.Outcome = p.State.Text + " again, without a review: the list entries of its alerts were removed or changed"
 	default:
 		last := votes[len(votes)-1]
-		p.Outcome = v.actorName(last.By.GetId()) + " " + v.stepText(last.Action, last.Outcome, last.Reason)
+		p.Outcome = v.actorName(last.By.GetId()) + " " + wording.Step(last.Action, last.Outcome, last.Reason)
 	}
 	for _, e := range c.Entered {
 		p.Entered = append(p.Entered, ui.EnteredIdentity{Identity: ui.Identity(e.Identity), Who: v.actorName(e.By), At: e.At})
 	}
 	return p, nil
-}
-
-// withoutAdvice removes from a rule's text the instruction that is meant for the customer.
-func withoutAdvice(text string) string {
-	for _, verb := range []string{"take", "photograph", "scan", "come"} {
-		if fact, _, found := strings.Cut(text, "; "+verb+" "); found {
-			return fact + "."
-		}
-	}
-	return text
 }
 
 func caseBadge(c *review.Case, s *session.Session) ui.Badge {
@@ -158,7 +149,7 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	all = append(all, ui.HistoryEntry{At: timeFromNs(c.OpenedNs), Text: "Entered the queue"})
 	for i, one := range c.Steps {
 		all = append(all, ui.HistoryEntry{At: timeFromNs(one.AtNs), Who: v.actorName(one.By.GetId()),
-			Text: v.stepText(one.Action, one.Outcome, one.Reason), Note: c.Notes[i], Diligence: c.Diligence[i]})
+			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: c.Notes[i], Diligence: c.Diligence[i]})
 	}
 	for _, one := range c.Remarks {
 		all = append(all, ui.HistoryEntry{At: one.At, Who: v.actorName(one.By), Text: "added a note", Note: one.Text})
@@ -166,24 +157,4 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	slices.SortStableFunc(all, func(a, b ui.HistoryEntry) int { return a.At.Compare(b.At) })
 	slices.Reverse(all)
 	return all
-}
-
-func (v *requestContext) stepText(action, outcome, reason string) string {
-	text := map[string]string{"decide": "voted", "escalate": "escalated to compliance", "reopen": "reopened the case",
-		"retake": "asked for other pictures", "identify": "entered an identity", "revote": "judged an alert, which voids earlier votes"}[action]
-	if action == "decide" {
-		text = stateText(outcome)
-	}
-	if reason == string(state.ListChanged) {
-		return text + ": a screening list has changed"
-	}
-	if reason == state.RecordTrueMatch {
-		return text + ": the customer is a true match in another session"
-	}
-	for _, r := range v.Reviews.Reasons() {
-		if r.Code == reason && reason != "" {
-			return text + ": " + r.Text
-		}
-	}
-	return text
 }

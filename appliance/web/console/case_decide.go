@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -41,16 +42,9 @@ func (v *requestContext) addChoices(p *ui.Case, s *session.Session) {
 	}
 	for _, slot := range []string{session.Front, session.Back, session.Selfie} {
 		if hasEvidence(s.Session, slot) {
-			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: slotName(slot), Reasons: v.reasonOptions(review.Retake, slot)})
+			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: v.reasonOptions(review.Retake, slot)})
 		}
 	}
-}
-
-func slotName(slot string) string {
-	if name := map[string]string{session.Front: "Document", session.Back: "Document, back", session.Selfie: "Selfie"}[slot]; name != "" {
-		return name
-	}
-	return strings.ReplaceAll(slot, "_", " ")
 }
 
 // reasonOptions returns the reasons for an outcome, numbered for keyboard selection. For a retake, it returns
@@ -60,7 +54,7 @@ func (v *requestContext) reasonOptions(outcome, slot string) []ui.Option {
 	if outcome == review.Retake {
 		all[0].Text = "Keep, or choose what is wrong"
 	}
-	for _, r := range v.Reviews.Reasons() {
+	for _, r := range review.Reasons() {
 		if r.Outcome == outcome && (slot == "" || review.FitsSlot(r.Code, slot)) {
 			all = append(all, ui.Option{Value: r.Code, Text: fmt.Sprintf("%d  %s", len(all), r.Text)})
 		}
@@ -95,7 +89,7 @@ func (v *requestContext) decideCase() error {
 		done = "voted"
 	}
 	if done == reject && in.Has("blocklist") {
-		reason := strings.TrimSpace(v.stepText(state.StepDecide, state.Rejected, in.Get("reject")) + "\n" + in.Get("note"))
+		reason := strings.TrimSpace(wording.Step(state.StepDecide, state.Rejected, in.Get("reject")) + "\n" + in.Get("note"))
 		if err := v.addToBlocklist(c, string([]rune(reason)[:min(utf8.RuneCountInString(reason), maxBlockReason)])); err != nil {
 			return v.caseFormError(of, err) // the page shows the rejection, and offers the blocklist again
 		}

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -25,7 +26,7 @@ const maxSimilarFaces = 2
 func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.Case) (*screenedPerson, error) {
 	p.Pictures = uncropped(pictureViews(s.Session, v.who.Purpose, 1), 1)
 	for _, e := range c.Earlier {
-		p.Earlier = append(p.Earlier, ui.Picture{Number: len(p.Pictures) + len(p.Earlier) + 1, Name: slotName(e.Slot),
+		p.Earlier = append(p.Earlier, ui.Picture{Number: len(p.Pictures) + len(p.Earlier) + 1, Name: wording.Slot(e.Slot),
 			Note: "of " + timeFromNs(e.AddedNs).UTC().Format("2006-01-02 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)})
 	}
 	for _, d := range c.Before {
@@ -173,8 +174,8 @@ func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultD
 		return nil, nil, err
 	}
 	o.Name = cmp.Or(label.Name, o.Name)
-	for _, f := range fieldNames() {
-		row := ui.Comparison{Name: f.Text, This: this.Document.Fields[f.Value].Value, Other: theirs.Document.Fields[f.Value].Value, Says: "Same"}
+	for _, f := range wording.Fields() {
+		row := ui.Comparison{Name: f.Text, This: this.Document.Fields[f.Code].Value, Other: theirs.Document.Fields[f.Code].Value, Says: "Same"}
 		switch {
 		case row.This == "" && row.Other == "":
 			continue

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/appliance/kyc/subject"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -174,7 +175,7 @@ func formatDay(iso string) string {
 	return iso
 }
 
-func capitalise(s string) string { return strings.TrimSuffix(toSentence(s), ".") }
+func capitalise(s string) string { return wording.Capitalise(s) }
 
 func openCases(u *subject.Profile) (all []ui.OpenCase) {
 	for _, c := range u.OpenCases {

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -33,7 +34,7 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 	}
 	all = append(all, e)
 	for _, vote := range s.Votes {
-		_, reason, _ := strings.Cut(v.stepText(vote.Action, vote.Outcome, vote.Reason), ": ")
+		_, reason, _ := strings.Cut(wording.Step(vote.Action, vote.Outcome, vote.Reason), ": ")
 		all = append(all, ui.TimelineEntry{Status: sessionStatus(vote.Outcome), At: timeFromNs(vote.AtNs),
 			By: v.Staff.Name(v.who.Tenant, vote.By.GetId()), Detail: reason})
 	}

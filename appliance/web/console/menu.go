@@ -1,12 +1,12 @@
 package console
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/ui"
 )
 
@@ -90,10 +90,4 @@ func (v *requestContext) roleText() string {
 	return strings.Join(names, "")
 }
 
-// roleName returns a role as staff call it.
-func roleName(r access.Role) string {
-	return cmp.Or(map[access.Role]string{
-		access.PlatformAdmin: "Platform administrator", access.TenantAdmin: "Administrator", access.Operator: "Branch",
-		access.Reviewer: "Reviewer", access.Compliance: "Compliance officer", access.Auditor: "Auditor", access.Monitor: "Monitoring",
-	}[r], string(r))
-}
+func roleName(r access.Role) string { return wording.Role(r) }

@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -205,20 +206,7 @@ func WriteWaitingPage(w http.ResponseWriter, p *problem.Problem, request string)
 		&ui.MessagePage{Trouble: ui.Trouble{Title: p.Kind.Title(), Detail: toSentence(p.Detail), Next: toSentence(p.Advice()), Request: request}})
 }
 
-// toSentence capitalises s and adds a full stop if needed.
-func toSentence(s string) string {
-	if s == "" {
-		return ""
-	}
-	first := s[:1]
-	if first >= "a" && first <= "z" && (len(s) == 1 || s[1] < 'A' || s[1] > 'Z') {
-		first = string(first[0] - 'a' + 'A')
-	}
-	if last := s[len(s)-1]; last != '.' && last != '!' && last != '?' {
-		s += "."
-	}
-	return first + s[1:]
-}
+func toSentence(s string) string { return wording.Sentence(s) }
 
 // parseDay parses a date field. It returns the zero time if the field is empty.
 func parseDay(name, value string) (time.Time, error) {

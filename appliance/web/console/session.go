@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
@@ -32,7 +33,7 @@ func (v *requestContext) showSession() error {
 	}
 	for _, one := range s.Votes {
 		p.Steps = append(p.Steps, ui.HistoryEntry{At: timeFromNs(one.AtNs), Who: v.Staff.Name(v.who.Tenant, one.By.GetId()),
-			Text: v.stepText(one.Action, one.Outcome, one.Reason)})
+			Text: wording.Step(one.Action, one.Outcome, one.Reason)})
 	}
 	if s.State == state.Erased || !v.who.HasRole(access.Reviewer) && !v.who.HasRole(access.Compliance) {
 		return v.render("Session", p)
@@ -104,9 +105,7 @@ func pictureViews(s *command.Session, purpose string, first int) (all []ui.Pictu
 	add(hasEvidence(s, session.Selfie), session.Selfie, "Selfie", "", false)
 	add(hasEvidence(s, session.Back), session.Back, "Document, back", "", false)
 	for _, e := range slices.SortedFunc(slices.Values(s.Evidence), func(a, b *command.Evidence) int { return strings.Compare(a.Slot, b.Slot) }) {
-		if n, frame := strings.CutPrefix(e.Slot, session.Frame); frame {
-			add(true, e.Slot, "Picture "+n+" of the video", "", false)
-		}
+		add(strings.HasPrefix(e.Slot, session.Frame), e.Slot, wording.Slot(e.Slot), "", false)
 	}
 	return all
 }
@@ -166,85 +165,29 @@ func counterfactualText(d *records.Decision) string {
 
 // signalView formats a signal for display.
 func signalView(s *engine.Signal) ui.SignalRow {
-	m := ui.SignalRow{Name: ruleset.Label(s.Name), Value: "–", Needed: "–", Note: s.Note, Result: ui.Unavailable}
+	m := ui.SignalRow{Name: ruleset.Label(s.Name), Note: s.Note, Result: ui.Unavailable}
 	switch s.Status {
 	case engine.Passed:
 		m.Result = ui.Passed
 	case engine.Failed:
 		m.Result = ui.Failed
 	}
-	if s.Value == nil || s.Unit == "boolean" {
-		return m
-	}
-	unit := ""
-	if !isUnitScale(s.Unit) && s.Unit != "" {
-		unit = " " + s.Unit
-	}
-	m.Value = formatNumber(*s.Value) + unit
-	if *s.Value == 1 {
-		m.Value = strings.TrimSuffix(m.Value, "s")
-	}
-	if s.FMR != nil {
-		m.Value += fmt.Sprintf(" (false match rate %.1g)", *s.FMR)
-	}
-	if s.Threshold == nil {
-		return m
-	}
-	m.Needed = formatNumber(*s.Threshold) + unit
-	if s.Name == ruleset.Attempts {
-		m.Needed = "fewer than " + m.Needed
-	}
-	if isUnitScale(s.Unit) {
+	m.Value, m.Needed = wording.Measurement(s)
+	if s.Value != nil && s.Threshold != nil && wording.IsUnitScale(s.Unit) {
 		least := toPercent(*s.Threshold)
-		m.Needed = "≥ " + m.Needed
 		m.Strip = &ui.Gauge{At: min(toPercent(*s.Value), 98), From: least, Width: 100 - least}
 	}
 	return m
 }
 
-// isUnitScale reports whether a unit ranges from 0 to 1, with higher being better.
-func isUnitScale(unit string) bool {
-	return unit == "cosine" || unit == "P(live)" || unit == "probability"
-}
-
 func toPercent(v float64) int { return int(100*max(0, min(v, 1)) + 0.5) }
-
-func formatNumber(v float64) string {
-	if v == float64(int64(v)) {
-		return fmt.Sprintf("%.0f", v)
-	}
-	return fmt.Sprintf("%.2f", v)
-}
-
-// fieldNames returns the document fields and their labels in display order.
-func fieldNames() []ui.Option {
-	return []ui.Option{{Value: "surname", Text: "Surname"}, {Value: "given_names", Text: "Given names"},
-		{Value: "birth", Text: "Born"}, {Value: "sex", Text: "Sex"},
-		{Value: "nationality", Text: "Nationality"}, {Value: "number", Text: "Number"}, {Value: "issuer", Text: "Issued by"},
-		{Value: "issued", Text: "Issued on"}, {Value: "expiry", Text: "Expires"}}
-}
 
 // fieldRows returns the rows of a document's table, conflicts first.
 func (d *resultDetail) fieldRows() []ui.Field {
-	says := map[string]string{measurement.Confirmed: "= confirmed", measurement.Conflicting: "≠ conflicting", measurement.NotFound: "– not found"}
 	var conflicting, others []ui.Field
-	for _, name := range fieldNames() {
-		v, found := d.Document.Fields[name.Value]
-		if !found {
-			continue
-		}
-		if name.Value == "expiry" && strings.HasPrefix(v.Value, "9999-") { // the document reader's value for "no expiry"
-			v.Value = "never"
-		}
-		row := ui.Field{Name: name.Text, MRZ: v.Value, Print: v.Visual, Says: "– not compared"}
-		if i := slices.IndexFunc(d.Print, func(p measurement.PrintedField) bool { return p.Field == name.Value }); i >= 0 {
-			row.Print, row.Says = d.Print[i].Printed, says[d.Print[i].Status]
-		} else if v.Agreement == document.Conflicts { // another field, or a result of an earlier release
-			row.Says = says[measurement.Conflicting]
-		} else if v.Agreement != "" {
-			row.Says = says[measurement.Confirmed]
-		}
-		if row.Differs = row.Says == says[measurement.Conflicting]; row.Differs {
+	for _, f := range wording.CompareFields(d.Document.Fields, d.Print) {
+		row := ui.Field{Name: f.Label, MRZ: f.MRZ, Print: f.Printed, Says: f.Comparison(), Differs: f.Status == measurement.Conflicting}
+		if row.Differs {
 			conflicting = append(conflicting, row)
 		} else {
 			others = append(others, row)

@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -23,23 +24,18 @@ func timeFromNs(ns int64) time.Time {
 }
 
 // stateOptions returns the session states with their labels.
-func stateOptions() []ui.Option {
-	return []ui.Option{
-		{Value: "", Text: "any"}, {Value: state.InReview, Text: "in review"}, {Value: state.Approved, Text: "approved"},
-		{Value: state.Rejected, Text: "rejected"},
-		{Value: state.Created, Text: "begun"}, {Value: state.Collecting, Text: "waiting for pictures"}, {Value: state.Submitted, Text: "being verified"},
-		{Value: state.Expired, Text: "expired"}, {Value: state.Failed, Text: "failed"}, {Value: state.Erased, Text: "erased"},
-		{Value: state.Monitored, Text: "monitored, not verified"}, {Value: state.Unmonitored, Text: "no longer monitored"},
+func stateOptions() []ui.Option { return labelOptions("any", wording.States()) }
+
+// labelOptions returns an option for each label, after one that selects none.
+func labelOptions(none string, labels []wording.Label) []ui.Option {
+	all := []ui.Option{{Text: none}}
+	for _, l := range labels {
+		all = append(all, ui.Option{Value: l.Code, Text: l.Text})
 	}
+	return all
 }
 
-func stateText(s string) string {
-	all := stateOptions()
-	if i := slices.IndexFunc(all, func(o ui.Option) bool { return o.Value == s }); i > 0 {
-		return all[i].Text
-	}
-	return s
-}
+func stateText(s string) string { return wording.State(s) }
 
 // sessionStatus returns the badge of a session state.
 func sessionStatus(s string) ui.Status {
@@ -133,12 +129,8 @@ func (v *requestContext) sessionRows(rows ...*command.Session) (all []ui.Session
 	return all
 }
 
-// purposeOptions returns the purposes for viewing personal data, with the API's values.
 func purposeOptions(chosen string) []ui.Option {
-	return selectOption(chosen, ui.Option{Text: "choose …"}, ui.Option{Value: "review", Text: "Review"}, ui.Option{Value: "compliance", Text: "Compliance"},
-		ui.Option{Value: "support", Text: "Help for the customer"}, ui.Option{Value: "verification", Text: "Verification"},
-		ui.Option{Value: "audit", Text: "Audit"},
-		ui.Option{Value: "subject_request", Text: "Request by the person"}, ui.Option{Value: "legal", Text: "Legal obligation"})
+	return selectOption(chosen, labelOptions("choose …", wording.Purposes())...)
 }
 
 // parsePurpose returns the purpose in the URL, or "" if there is none, and sets it for the audit log.

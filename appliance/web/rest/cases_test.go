@@ -370,7 +370,7 @@ func TestAnotherPicture(t *testing.T) {
 func TestReasonsAreDescribed(t *testing.T) {
 	doc := appliancetest.Description(t)
 	want := map[string][]any{}
-	for _, r := range new(review.Service).Reasons() {
+	for _, r := range review.Reasons() {
 		schema := "CaseReason"
 		if r.Outcome == review.Retake {
 			schema = "RetakeReason"

@@ -1,0 +1,107 @@
+// Package wording puts states, measurements and review steps into words for staff. The console and the reports
+// share it, so that a regulator reads what the reviewer saw.
+package wording
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/state"
+)
+
+// Label is a code with its text.
+type Label struct{ Code, Text string }
+
+func lookup(all []Label, code string) string {
+	if i := slices.IndexFunc(all, func(l Label) bool { return l.Code == code }); i >= 0 {
+		return all[i].Text
+	}
+	return code
+}
+
+// States returns the states of a session, in the order in which a filter offers them.
+func States() []Label {
+	return []Label{{state.InReview, "in review"}, {state.Approved, "approved"}, {state.Rejected, "rejected"},
+		{state.Created, "begun"}, {state.Collecting, "waiting for pictures"}, {state.Submitted, "being verified"},
+		{state.Expired, "expired"}, {state.Failed, "failed"}, {state.Erased, "erased"},
+		{state.Monitored, "monitored, not verified"}, {state.Unmonitored, "no longer monitored"}}
+}
+
+// State returns a session's state as it stands within a sentence.
+func State(code string) string { return lookup(States(), code) }
+
+// Purposes returns the purposes for which personal data is read, the most common first.
+func Purposes() []Label {
+	return []Label{{"review", "Review"}, {"compliance", "Compliance"}, {"support", "Help for the customer"}, {"verification", "Verification"},
+		{"audit", "Audit"}, {"subject_request", "Request by the person"}, {"legal", "Legal obligation"}}
+}
+
+// Purpose returns the name of a purpose.
+func Purpose(code string) string { return lookup(Purposes(), code) }
+
+// Role returns the name of a role.
+func Role(r access.Role) string {
+	return cmp.Or(map[access.Role]string{
+		access.PlatformAdmin: "Platform administrator", access.TenantAdmin: "Administrator", access.Operator: "Branch",
+		access.Reviewer: "Reviewer", access.Compliance: "Compliance officer", access.Auditor: "Auditor", access.Monitor: "Monitoring",
+	}[r], string(r))
+}
+
+// Slot returns the name of the picture in a slot.
+func Slot(slot string) string {
+	if n, frame := strings.CutPrefix(slot, session.Frame); frame {
+		return "Picture " + n + " of the video"
+	}
+	return lookup([]Label{{session.Front, "Document"}, {session.Back, "Document, back"}, {session.Selfie, "Selfie"}}, slot)
+}
+
+// Step says what a reviewer did in a step of a case, and why. The reviewer's name belongs before it.
+func Step(action, outcome, reason string) string {
+	text := lookup([]Label{{state.StepDecide, State(outcome)}, {state.StepEscalate, "escalated to compliance"}, {state.StepReopen, "reopened the case"},
+		{state.StepRetake, "asked for other pictures"}, {state.StepIdentify, "entered an identity"},
+		{state.StepRevote, "judged an alert, which voids earlier votes"}}, action)
+	switch reason {
+	case string(state.ListChanged):
+		return text + ": a screening list has changed"
+	case state.RecordTrueMatch:
+		return text + ": the customer is a true match in another session"
+	}
+	for _, r := range review.Reasons() {
+		if r.Code == reason {
+			return text + ": " + r.Text
+		}
+	}
+	return text
+}
+
+// WithoutAdvice removes from a rule's text the instruction that is meant for the customer.
+func WithoutAdvice(text string) string {
+	for _, verb := range []string{"take", "photograph", "scan", "come"} {
+		if fact, _, found := strings.Cut(text, "; "+verb+" "); found {
+			return fact + "."
+		}
+	}
+	return text
+}
+
+// Sentence capitalises s and adds a full stop if needed.
+func Sentence(s string) string {
+	if s == "" {
+		return ""
+	}
+	first := s[:1]
+	if first >= "a" && first <= "z" && (len(s) == 1 || s[1] < 'A' || s[1] > 'Z') {
+		first = string(first[0] - 'a' + 'A')
+	}
+	if last := s[len(s)-1]; last != '.' && last != '!' && last != '?' {
+		s += "."
+	}
+	return first + s[1:]
+}
+
+// Capitalise returns s as a heading: capitalised, without a full stop.
+func Capitalise(s string) string { return strings.TrimSuffix(Sentence(s), ".") }
