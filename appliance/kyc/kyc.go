@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc/rollout"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/statistics"
 	"gatehouse/appliance/kyc/subject"
 	"gatehouse/engine"
 )
@@ -63,6 +64,7 @@ type Services struct {
 	Batch      *batch.Service
 	Reviews    *review.Service
 	Retention  *retention.Service
+	Statistics *statistics.Service
 	Costs      *cost.Service
 	Recompute  *recompute.Service
 	Migration  *models.Service
@@ -87,6 +89,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Batch:      batch.New(c.Store, c.Screening),
 		Reviews:    review.New(c.Store, c.Screening, c.Policies, c.Galleries),
 		Retention:  retention.New(c.Store),
+		Statistics: statistics.New(c.Store),
 		Costs:      cost.New(c.Store),
 		Recompute:  recomputer,
 		Migration:  models.New(models.Config{Store: c.Store, Packs: c.Models, Rollout: c.Rollout, Nodes: c.PackStatuses, Estimate: recomputer.Estimate}),

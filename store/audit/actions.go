@@ -45,6 +45,7 @@ const (
 	BlocklistAdd    Action = "blocklist.add"
 	BlocklistRemove Action = "blocklist.remove"
 
+	ClientBranch Action = "client.branch"
 	ClientCreate Action = "client.create"
 	ClientRevoke Action = "client.revoke"
 	ClientRotate Action = "client.rotate"
@@ -251,6 +252,7 @@ var actionDescriptions = []actionDescription{
 	{action: BackupVerify, text: "a backup was read and verified"},
 	{action: BlocklistAdd, text: "a face was put on the blocklist"},
 	{action: BlocklistRemove, text: "a face was taken off the blocklist"},
+	{action: ClientBranch, since: 5, text: "the branch of an API client was changed"},
 	{action: ClientCreate, text: "an API client was created"},
 	{action: ClientRevoke, text: "an API client was revoked"},
 	{action: ClientRotate, text: "the credential of an API client was replaced"},

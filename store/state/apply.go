@@ -94,6 +94,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.createTenant(p.Tenant, p.Admin)
 	case *command.CreateClient:
 		return a.createClient(a.Tenant, p.Client)
+	case *command.SetBranch:
+		return a.setBranch(p)
 	case *command.RevokeClient:
 		return a.revokeClient(p)
 	case *command.CreateSession:

@@ -95,7 +95,7 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 
 // raiseVersion raises the active version. Members that continue must support it.
 func (a *applier) raiseVersion(version uint32) error {
-	a.put(meta, metaVersion, binary.BigEndian.AppendUint64(nil, max(metaUint64(a, metaVersion), uint64(version))))
+	a.activateVersion(max(metaUint64(a, metaVersion), uint64(version)))
 	present, err := a.currentMembers()
 	for _, m := range present {
 		if m.Commands < version && err == nil {

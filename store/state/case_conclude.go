@@ -34,6 +34,7 @@ func (a *applier) concludeCase(c *command.Case, outcome string) error {
 
 // finishCase stores the outcome of a case that is in no queue, and notifies the webhooks.
 func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string) error {
+	a.countDecision(s, c, outcome)
 	c.State = CaseDecided
 	a.cancelSimulatedReview(s)
 	outcome = concludedState(s, outcome)

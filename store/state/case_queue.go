@@ -57,6 +57,7 @@ func (a *applier) dequeueCase(c *command.Case) error {
 // releaseClaim removes the claim on a case, whether or not it has expired.
 func (a *applier) releaseClaim(c *command.Case) {
 	if c.Holder != nil {
+		a.countClaim(c)
 		a.del(claims, claimKey(c))
 		c.Holder, c.LeaseNs = nil, 0
 	}

@@ -42,6 +42,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	if err := a.dequeueCase(c); err != nil {
 		return err
 	}
+	a.countRetakes(s, p.Retakes)
 	c.State = CaseWaiting
 	a.cancelSimulatedReview(s)
 	s.Deaths = 0

@@ -179,6 +179,7 @@ func (g *generator) tenantMove() {
 	default:
 		id := g.name("cli")
 		g.step(g.asStaff(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)})))
+		g.step(g.setBranch(oneOf(g, id, "cli_admin"), oneOf(g, "", "Harbour", state.BranchStaff)))
 		g.step(g.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: id}))
 	}
 }

@@ -20,7 +20,7 @@ import (
 func TestInheritKnowsEveryTable(t *testing.T) {
 	back := "sessions by_subject references results templates enrolments removals applicants links metadata blocked blobs jobs deadlines replays " +
 		"replays_by_time screening_history " +
-		"outbox given_up backlogs cases case_queue case_claims desks slowed awaited standings quotas usages judgements identities raised"
+		"outbox given_up backlogs cases case_queue case_claims desks slowed awaited standings quotas usages statistics judgements identities raised"
 	joined := "meta members tenants clients credentials subjects openings heads leaves hashes cosignatures invitations webhooks users user_names " +
 		"logins providers holds shards erasures renewals retention policies lists"
 	known := strings.Fields(back + " " + joined)

@@ -30,7 +30,7 @@ var reportedAs = map[string]string{
 	"enrolments": erasureKinds, "removals": erasureKinds,
 	"applicants": erasureKinds, "metadata": erasureKinds, "jobs": erasureKinds, "cases": erasureKinds, "case_queue": erasureKinds, "case_claims": erasureKinds,
 	"desks": erasureKinds, "awaited": erasureKinds, "usages": erasureKinds, "judgements": erasureKinds, "identities": erasureKinds, "raised": erasureKinds,
-	"screening_history": erasureKinds,
+	"screening_history": erasureKinds, "statistics": erasureKinds, "meta/statistics_since": "cluster_kept",
 
 	"meta/ring": "keys_kept", "meta/rotate_keys": "keys_kept", "meta/renewal": "keys_kept", "meta/final": "keys_kept", "meta/authority": "keys_kept",
 	"meta/backup": "backup_kept", "meta/second_backup": "backup_kept", "meta/retired_backups": "backup_kept",

@@ -96,6 +96,9 @@ func (a *applier) createSession(p *command.CreateSession) error {
 		a.put(metadata, metadataKey(s, m), nil)
 	}
 	a.scheduleLoadTestExpiry(t, s.Id)
+	if err := a.countStart(s); err != nil {
+		return err
+	}
 	a.answer.Id = s.Id
 	return a.saveSession(s)
 }
@@ -192,6 +195,10 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if err := a.countStoredBytes(a.Tenant, s.Id, e.Stored); err != nil {
 		return err
 	}
+	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, e.Stored))})
+	if e.OnArrival {
+		a.countRetakes(s, map[string]string{e.Slot: e.Refused})
+	}
 	s.State = Collecting
 	if s.Retakes && firstSlotToRetake(s) == "" {
 		s.Failure = ""
@@ -270,6 +277,9 @@ func (a *applier) finishSession(s *command.Session, state string) error {
 		a.Events = append(a.Events, e)
 		return a.saveAndNotify(s)
 	}
+	if state == Failed {
+		a.countFailure(s)
+	}
 	s.State, s.FinishedNs = state, a.ProposedAtNs
 	if SimulatedOutcome(s) != "" {
 		a.put(simulatedReviews, key(a.Tenant, s.Id), nil)
@@ -335,6 +345,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 			}
 		}
 	}
+	a.countResult(s, p)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
 	if err := a.store(results, key(a.Tenant, s.Id), p.Result); err != nil {
 		return err
@@ -374,6 +385,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	if err != nil {
 		return err
 	}
+	a.count(s, Tally{CountComputeMS, "", p.ComputeMs})
 	again := p.Retakes
 	if len(again) == 0 {
 		again = map[string]string{p.Slot: p.Reason}
@@ -399,6 +411,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	if found < len(again) {
 		return refuse(EvidenceMissing)
 	}
+	a.countRetakes(s, again)
 	s.State, s.Failure = Collecting, p.Reason
 	// The session's deadline may have passed during processing.
 	s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+s.TtlNs)

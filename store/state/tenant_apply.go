@@ -101,7 +101,7 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 
 // createClient creates a client, which must belong to the given tenant.
 func (a *applier) createClient(tenant string, c *command.Client) error {
-	if c.GetTenant() != tenant || !isValidName(c.GetId()) || !isHashOrEmpty(c.Key) || !isHashOrEmpty(c.Certificate) {
+	if c.GetTenant() != tenant || !isValidName(c.GetId()) || !isHashOrEmpty(c.Key) || !isHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch) {
 		return refuse(Malformed)
 	}
 	if a.get(tenants, key(tenant)) == nil {
@@ -195,6 +195,6 @@ func (a *applier) finaliseVersion(p *command.Finalise) error {
 	if p.Version >= sinceShardRotation && metaUint64(a, metaVersion) < sinceShardRotation {
 		a.requestRotation() // the old keys still decrypt what earlier releases left in copies
 	}
-	a.put(meta, metaVersion, binary.BigEndian.AppendUint64(nil, uint64(p.Version)))
+	a.activateVersion(uint64(p.Version))
 	return nil
 }

@@ -146,6 +146,7 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 		}
 	case kind == deadlineExpire && isCollecting(s):
 		s.State, s.FinishedNs = Expired, a.ProposedAtNs
+		a.count(s, Tally{CountExpired, "", 1})
 		a.put(deadlines, purgeDeadlineKey(s), nil)
 		e.Action, e.Reason = string(audit.SessionExpire), "not_submitted_in_time"
 		if err := a.notifyWebhooks(s); err != nil {

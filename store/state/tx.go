@@ -71,6 +71,7 @@ const (
 	shards            // tenant, shard → lowest accepted key epoch, and since when
 	erasures          // entry ‖ tenant, subject → key epoch and time; erasures that are not final yet
 	renewals          // last entry whose erasures the shard rotation covers
+	statistics        // tenant, branch, length of the interval ‖ its number → StatisticsRow
 	tableCount
 )
 
@@ -84,7 +85,7 @@ var tableNames = [tableCount]string{"meta", "tenants", "clients", "credentials",
 	"awaited",
 	"retention", "holds", "policies", "standings", "quotas", "usages",
 	"lists", "judgements", "identities", "raised", "screening_history",
-	"shards", "erasures", "renewals"}
+	"shards", "erasures", "renewals", "statistics"}
 
 func (t table) name() string { return tableNames[t] }
 

@@ -41,6 +41,7 @@ var actions = map[command.Type]string{
 	command.Type_MONITOR_CUSTOMERS: "screening.file",
 	command.Type_END_MONITORING:    "monitoring.end",
 	command.Type_CHANGE_POLICY:     "rules.activate", command.Type_SETTLE_POLICY: "rules.approve", command.Type_SET_QUOTA: "tenant.change",
+	command.Type_SET_BRANCH:  "client.branch",
 	command.Type_SET_TARIFF:  "config.tariff",
 	command.Type_IMPORT_LIST: "list.import", command.Type_ACTIVATE_LIST: "list.activate", command.Type_UNDO_LIST: "list.rollback",
 	command.Type_REMOVE_LIST: "list.reject", command.Type_JUDGE_HIT: "screening.judge", command.Type_REPEAT_SCREENING: "screening.repeat",

@@ -200,8 +200,14 @@ func (s *Service) CreateTenant(ctx context.Context, c access.Caller, organisatio
 	return s.enrolClient(ctx, c, command.Type_CREATE_TENANT, &command.CreateTenant{Tenant: t, Admin: client}, client, key, idem, e, made)
 }
 
-// CreateClient registers an API client in the caller's tenant.
+// CreateClient registers an API client without a branch in the caller's tenant.
 func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string, roles []access.Role, certificate string,
+	idem *proposal.Idempotency) (*Enrolment, error) {
+	return s.CreateClientIn(ctx, c, name, "", roles, certificate, idem)
+}
+
+// CreateClientIn registers an API client whose sessions are counted under a branch.
+func (s *Service) CreateClientIn(ctx context.Context, c access.Caller, name, branch string, roles []access.Role, certificate string,
 	idem *proposal.Idempotency) (*Enrolment, error) {
 	if again, err := s.replayResponse(c, idem); again != nil || err != nil {
 		return again, err
@@ -211,6 +217,9 @@ func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string
 	}
 	client, key, err := s.newClient(c.Tenant, name, roles, certificate)
 	if err != nil {
+		return nil, err
+	}
+	if client.Branch, err = s.checkBranch(branch); err != nil {
 		return nil, err
 	}
 	e := proposal.Event(c, audit.ClientCreate, "client", client.Id)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gatehouse/appliance/base/sheet"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
@@ -63,7 +64,7 @@ func (r *report) write(page []row) error {
 		cells := append(page[i].cells(), r.fileNote, strconv.Itoa(r.remaining))
 		r.fileNote = ""
 		for i := range cells {
-			cells[i] = keepAsText(cells[i])
+			cells[i] = sheet.Text(cells[i])
 		}
 		lines = append(lines, cells)
 	}
@@ -144,12 +145,4 @@ func births(c *list.Customer) (all []string) {
 		all = append(all, d.String())
 	}
 	return all
-}
-
-// keepAsText puts an apostrophe before a cell that a spreadsheet would evaluate as a formula.
-func keepAsText(cell string) string {
-	if cell != "" && strings.IndexByte("=+-@\t\r", cell[0]) >= 0 {
-		return "'" + cell
-	}
-	return cell
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/facesearch"
@@ -12,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/statistics"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -24,7 +26,7 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 		return err
 	}
 	if again := neededRetakes(v.session, v.result, askForBack); len(again) > 0 {
-		err = p.requestRetakes(ctx, v.caller, v.session, again)
+		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started))
 	} else {
 		err = p.complete(ctx, v)
 	}
@@ -66,7 +68,8 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		came, d.Outcome, d.Nearest = state.InReview, state.InReview, nil
 	}
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
-		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules}}
+		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
+		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started))}
 	for _, reason := range r.Reasons {
 		d.Reasons = append(d.Reasons, records.Reason{Rule: reason.Rule, Signal: reason.Signal, Outcome: records.Outcome(reason.Outcome),
 			Class: reason.Class, Text: reason.Text, Customer: reason.Customer})

@@ -89,6 +89,7 @@ type verification struct {
 	job     jobs.Job
 	caller  access.Caller
 	session *command.Session
+	started time.Time
 	// pack decides. other is the remaining pack of a migration, or nil.
 	pack, other *modelset.Pack
 	// onMeasured, if set, is called before the decision.
@@ -107,6 +108,7 @@ type verification struct {
 
 // verify takes a session from its stored evidence to a committed decision.
 func (p *Pipeline) verify(ctx context.Context, v *verification) error {
+	v.started = time.Now()
 	defer func() { p.store.Memory.Release(v.reserved) }()
 	if err := p.load(ctx, v); err != nil {
 		return err

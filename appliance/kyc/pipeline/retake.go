@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
@@ -42,7 +43,7 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 }
 
 // requestRetakes returns the session to the client for new pictures.
-func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string) error {
+func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string, spent time.Duration) error {
 	slots := slices.Sorted(maps.Keys(again))
 	var events []*command.Event
 	for _, slot := range slots {
@@ -50,7 +51,7 @@ func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *com
 	}
 	first := slots[0]
 	_, err := p.store.Propose(ctx, c, command.Type_RETURN, &command.Return{Session: row.Id, Attempt: row.Attempt,
-		Slot: first, Reason: again[first] + ":" + first, Retakes: again}, nil, events...)
+		Slot: first, Reason: again[first] + ":" + first, Retakes: again, ComputeMs: uint64(spent.Milliseconds())}, nil, events...)
 	return err
 }
 
@@ -68,7 +69,7 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 	}
 	reason := cmp.Or(picture.Code(refused.Err), "picture_unusable")
 	if row.Retakes && records.TriesLeft(row, slot) > 0 {
-		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}))
+		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}, 0))
 	}
 	e := returnEvent(c, row, slot, reason)
 	if records.TriesLeft(row, slot) == 0 { // no tries left, so the session fails

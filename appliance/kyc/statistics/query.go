@@ -2,7 +2,6 @@ package statistics
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 	_ "time/tzdata" // an air-gapped host may have no zone database
@@ -92,7 +91,7 @@ func parseDay(field, text string) (time.Time, error) {
 }
 
 func badValue(field, format string, args ...any) error {
-	return problem.New(problem.BadValue, "%s", fmt.Sprintf(format, args...)).WithField(field)
+	return problem.New(problem.BadValue, format, args...).WithField(field)
 }
 
 func defaultBucket(days int) Bucket {

@@ -2,7 +2,12 @@
 // state: how many there were, how they ended and why, and what they used. docs/reports.md defines each figure.
 package statistics
 
-import "time"
+import (
+	"time"
+
+	"gatehouse/appliance/kyc/cost"
+	"gatehouse/store/state"
+)
 
 // Report holds the figures of a range, and those of the range before it for comparison.
 type Report struct {
@@ -49,6 +54,10 @@ type Period struct {
 	FailureReasons   []Count
 	FraudSignals     []Count // by signal name: see ruleset.Label
 	Scores           []Histogram
+	// Availability is the cluster's, whatever the tenant and branch.
+	Availability state.Availability
+	// Cost is nil if the tenant has no tariff, or the caller may not read it.
+	Cost *cost.Estimate
 }
 
 // Count says how often a code occurred.

@@ -1,0 +1,128 @@
+package statistics
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gatehouse/store/state"
+)
+
+// sum adds up rows of the state. It skips the breakdowns unless codes is set.
+type sum struct {
+	plain                      [state.CountTimeToDecide]uint64
+	timeToDecide, timeToResult durations
+	codes                      map[state.Counter]map[string]*uint64
+}
+
+func (s *sum) add(row state.StatisticsRow) {
+	for c, label, n, rest := row.Next(); c != 0; c, label, n, rest = rest.Next() {
+		switch {
+		case c < state.CountTimeToDecide:
+			s.plain[c] += n
+		case c == state.CountTimeToDecide:
+			s.timeToDecide.add(state.DurationBin(label), n)
+		case c == state.CountTimeToResult:
+			s.timeToResult.add(state.DurationBin(label), n)
+		case s.codes == nil:
+			return
+		default:
+			s.addCode(c, label, n)
+		}
+	}
+}
+
+// addCode counts through a pointer, because only a lookup avoids copying the label.
+func (s *sum) addCode(c state.Counter, label []byte, n uint64) {
+	if known := s.codes[c][string(label)]; known != nil {
+		*known += n
+		return
+	}
+	if s.codes[c] == nil {
+		s.codes[c] = map[string]*uint64{}
+	}
+	first := n
+	s.codes[c][string(label)] = &first
+}
+
+func (s *sum) totals() Totals {
+	p := &s.plain
+	return Totals{
+		Started: p[state.CountStarted], Verifications: p[state.CountApproved] + p[state.CountReview] + p[state.CountRejected],
+		Approved: p[state.CountApproved], Review: p[state.CountReview], Rejected: p[state.CountRejected],
+		Retaken: p[state.CountRetaken], Expired: p[state.CountExpired], Failed: p[state.CountFailed], Errors: p[state.CountErrors],
+		ReviewApproved: p[state.CountReviewApproved], ReviewRejected: p[state.CountReviewRejected],
+		DeadlinesMet: p[state.CountDeadlinesMet], OtherDecisions: p[state.CountOtherDecisions],
+		Suspected: p[state.CountSuspected], Attacks: p[state.CountAttacks],
+		TimeToDecide: s.timeToDecide.quantiles(), TimeToResult: s.timeToResult.quantiles(),
+		ComputeTime: time.Duration(p[state.CountComputeMS]) * time.Millisecond, ReviewTime: time.Duration(p[state.CountReviewMS]) * time.Millisecond,
+		AddedBytes: p[state.CountAddedBytes],
+	}
+}
+
+func (s *sum) period(start, end time.Time) Period {
+	return Period{Interval: Interval{start, end, s.totals()}, ReviewReasons: s.counts(state.CountReviewReason),
+		RejectionReasons: s.counts(state.CountRejectionReason), ReviewerReasons: s.counts(state.CountReviewerReason),
+		RetakeReasons: s.counts(state.CountRetakeReason), FailureReasons: s.counts(state.CountFailureReason),
+		FraudSignals: s.counts(state.CountFraudSignal), Scores: s.histograms()}
+}
+
+func (s *sum) counts(c state.Counter) (all []Count) {
+	for code, n := range s.codes[c] {
+		all = append(all, Count{code, *n})
+	}
+	slices.SortFunc(all, func(a, b Count) int { return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Code, b.Code)) })
+	return all
+}
+
+// histograms returns the histograms by pack and score. It skips the scores that only a newer release knows.
+func (s *sum) histograms() (all []Histogram) {
+	counted := s.codes[state.CountScore]
+	for _, label := range slices.Sorted(maps.Keys(counted)) {
+		pack, rest, _ := strings.Cut(label, "\x00")
+		score, number, _ := strings.Cut(rest, "\x00")
+		most, known := scoreRange(score)
+		bin, err := strconv.Atoi(number)
+		if !known || err != nil || bin < 0 || bin >= scoreBins {
+			continue
+		}
+		if n := len(all); n == 0 || all[n-1].Pack != pack || all[n-1].Score != score {
+			all = append(all, Histogram{Pack: pack, Score: score, Max: most, Bins: make([]uint64, scoreBins)})
+		}
+		all[len(all)-1].Bins[bin] += *counted[label]
+	}
+	return all
+}
+
+// durations is a histogram, indexed by state.DurationBin.
+type durations []uint64
+
+func (d *durations) add(bin int, n uint64) {
+	if missing := bin + 1 - len(*d); missing > 0 {
+		*d = append(*d, make([]uint64, missing)...)
+	}
+	(*d)[bin] += n
+}
+
+func (d durations) quantiles() Quantiles { return Quantiles{d.percentile(50), d.percentile(90)} }
+
+// percentile returns the shortest duration that at least p percent do not exceed.
+func (d durations) percentile(p uint64) time.Duration {
+	rank, seen := (total(d)*p+99)/100, uint64(0)
+	for bin, n := range d {
+		if seen += n; seen >= rank {
+			return state.BinDuration(bin)
+		}
+	}
+	return 0
+}
+
+func total(bins []uint64) (sum uint64) {
+	for _, n := range bins {
+		sum += n
+	}
+	return sum
+}

@@ -1,0 +1,188 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gatehouse/store/command"
+)
+
+// sinceStatistics is the version from which verifications are counted, and clients have a branch.
+const sinceStatistics = 5
+
+// metaStatisticsSince is the key of the time at which an upgraded cluster began to count.
+var metaStatisticsSince = []byte("statistics_since")
+
+// Branches of the sessions whose creator has no label. No label begins with a parenthesis.
+const (
+	BranchNone  = "(none)"  // an API client without a branch
+	BranchStaff = "(staff)" // a user of the console
+)
+
+// isValidBranch reports whether a client may have this label. The empty one means none.
+func isValidBranch(name string) bool { return name == "" || isValidName(name) && name[0] != '(' }
+
+func (a *applier) setBranch(p *command.SetBranch) error {
+	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
+	switch {
+	case errors.Is(err, ErrNotFound):
+		return refuse(NoClient)
+	case err != nil:
+		return err
+	case !isValidBranch(p.Branch):
+		return refuse(Malformed)
+	case c.Branch == p.Branch:
+		a.Events = nil // no change, so no audit event
+	}
+	c.Branch, a.answer.Id = p.Branch, c.Id
+	return a.store(clients, key(c.Tenant, c.Id), c)
+}
+
+// activateVersion sets the active command version, and notes the time if that starts the statistics.
+func (a *applier) activateVersion(version uint64) {
+	if version >= sinceStatistics && !a.isVersionActive(sinceStatistics) && a.hasSessions() {
+		a.put(meta, metaStatisticsSince, []byte(uint64Key(uint64(a.ProposedAtNs))))
+	}
+	a.put(meta, metaVersion, []byte(uint64Key(version)))
+}
+
+func (a *applier) hasSessions() (found bool) {
+	a.scan(sessions, nil, nil, func(_, _ []byte) bool { found = true; return false })
+	return found
+}
+
+// count adds tallies to the statistics of a session's tenant and branch, at the command's time. The rows name
+// no session and no subject, and so erasure and retention leave them alone.
+func (a *applier) count(s *command.Session, tallies ...Tally) {
+	if tallies = sortTallies(tallies); len(tallies) == 0 || !a.isVersionActive(sinceStatistics) {
+		return
+	}
+	add := func(k []byte) { a.put(statistics, k, StatisticsRow(a.get(statistics, k)).appendSum(nil, tallies)) }
+	for _, branch := range []string{AllBranches, cmp.Or(s.Branch, BranchNone)} {
+		add(statisticsKey(s.Tenant, branch, quarterHour, a.ProposedAtNs))
+		add(statisticsKey(s.Tenant, branch, wholeDay, a.ProposedAtNs))
+	}
+	k, stamp, row := recentMinute(a, s.Tenant, a.ProposedAtNs)
+	a.put(statistics, k, row.appendSum(stamp, tallies))
+}
+
+// countStart counts a new session and fixes its branch, so that a later change of the label rewrites no history.
+func (a *applier) countStart(s *command.Session) error {
+	if !a.isVersionActive(sinceStatistics) {
+		return nil
+	}
+	c, err := load[command.Client](a, clients, key(s.Tenant, a.Actor.GetId()))
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return err
+	}
+	if s.Branch = c.GetBranch(); a.Actor.GetType() == "user" {
+		s.Branch = BranchStaff
+	}
+	a.count(s, Tally{CountStarted, "", 1})
+	return nil
+}
+
+// countRetakes counts the reason for each picture that is requested again, and the session the first time.
+func (a *applier) countRetakes(s *command.Session, reasonsBySlot map[string]string) {
+	if !a.isVersionActive(sinceStatistics) {
+		return
+	}
+	if !s.Retaken {
+		s.Retaken = true
+		a.count(s, Tally{CountRetaken, "", 1})
+	}
+	for _, slot := range slices.Sorted(maps.Keys(reasonsBySlot)) {
+		reason, _, _ := strings.Cut(reasonsBySlot[slot], ":") // without the slot
+		a.count(s, Tally{CountRetakeReason, reason, 1})
+	}
+}
+
+// countResult counts a decision of the rules. Only a session's first one is a verification.
+func (a *applier) countResult(s *command.Session, p *command.Complete) {
+	if !a.isVersionActive(sinceStatistics) {
+		return
+	}
+	tallies := []Tally{{CountComputeMS, "", p.Observed.GetComputeMs()}}
+	if s.Outcome != "" {
+		a.count(s, tallies...)
+		return
+	}
+	codes := func(c Counter, all []string) {
+		for _, code := range all {
+			tallies = append(tallies, Tally{c, code, 1})
+		}
+	}
+	outcome := CountApproved
+	switch p.Outcome {
+	case InReview:
+		outcome, s.InReviewNs = CountReview, a.ProposedAtNs
+		codes(CountReviewReason, p.Reasons)
+	case Rejected:
+		outcome = CountRejected
+		codes(CountRejectionReason, p.Reasons)
+	}
+	tallies = append(tallies, Tally{outcome, "", 1}, durationTally(CountTimeToResult, a.ProposedAtNs-s.SubmittedNs))
+	if signals := p.Observed.GetFraudSignals(); len(signals) > 0 {
+		tallies = append(tallies, Tally{CountSuspected, "", 1})
+		codes(CountFraudSignal, signals)
+	}
+	if p.Observed.GetAttack() {
+		tallies = append(tallies, Tally{CountAttacks, "", 1})
+	}
+	for score, bin := range p.Observed.GetScoreBins() { // count sorts them
+		tallies = append(tallies, Tally{CountScore, string(key(p.Pack, score, strconv.Itoa(int(bin)))), 1})
+	}
+	a.count(s, tallies...)
+}
+
+// countFailure counts a session that ends without a decision. Only a FAIL or RETRY makes that an error of
+// the appliance; otherwise the pictures were unusable.
+func (a *applier) countFailure(s *command.Session) {
+	reason, _, _ := strings.Cut(s.Failure, ":") // without the slot
+	tallies := []Tally{{CountFailed, "", 1}, {CountFailureReason, reason, 1}}
+	if a.Type != command.Type_RETURN {
+		tallies = append(tallies, Tally{CountErrors, "", 1})
+	}
+	a.count(s, tallies...)
+}
+
+// countDecision counts the end of a case. Only the first decision on a verification has a time and a
+// deadline in the statistics: a reopened case must not count twice.
+func (a *applier) countDecision(s *command.Session, c *command.Case, outcome string) {
+	if s.InReviewNs == 0 {
+		a.count(s, Tally{CountOtherDecisions, "", 1})
+		return
+	}
+	tallies := []Tally{durationTally(CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}
+	if !c.Late && a.monotonicTime() < c.DueNs {
+		tallies = append(tallies, Tally{CountDeadlinesMet, "", 1})
+	}
+	if outcome != Rejected {
+		tallies = append(tallies, Tally{CountReviewApproved, "", 1})
+	} else {
+		tallies = append(tallies, Tally{CountReviewRejected, "", 1})
+		if votes := Votes(c); len(votes) > 0 { // a case that follows another may have none
+			tallies = append(tallies, Tally{CountReviewerReason, votes[len(votes)-1].Reason, 1})
+		}
+	}
+	s.InReviewNs = 0
+	a.count(s, tallies...)
+}
+
+// countClaim counts the time for which a claim that now ends was held. A renewal ends the claim before it.
+func (a *applier) countClaim(c *command.Case) {
+	if !a.isVersionActive(sinceStatistics) {
+		return
+	}
+	s, err := load[command.Session](a, sessions, key(c.Tenant, c.Session))
+	if err != nil { // Check reports a case without its session; a statistic must not stop the command
+		return
+	}
+	held := ClaimLease - time.Duration(max(0, c.LeaseNs-a.monotonicTime()))
+	a.count(s, Tally{CountReviewMS, "", uint64(max(0, held.Milliseconds()))})
+}

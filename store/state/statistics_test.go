@@ -1,0 +1,188 @@
+package state_test
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// counted returns the sums of ten_a's counters, without their labels.
+func (w *world) counted(branch string, from, to int64) map[state.Counter]uint64 {
+	sums := map[state.Counter]uint64{}
+	w.view(func(v *state.View) {
+		v.Statistics("ten_a", branch, time.Unix(0, from), time.Unix(0, to), func(row state.StatisticsRow) {
+			for c, _, n, rest := row.Next(); c != 0; c, _, n, rest = rest.Next() {
+				sums[c] += n
+			}
+		})
+	})
+	return sums
+}
+
+func (w *world) setBranch(client, branch string) *command.Command {
+	return w.command(command.Type_SET_BRANCH, "ten_a", &command.SetBranch{Client: client, Branch: branch})
+}
+
+// milestone is something that happens to a session at most once.
+type milestone struct {
+	session string
+	counter state.Counter
+}
+
+// recount replays a history and notes when each session first shows each milestone. It reads only what the
+// sessions had before there were statistics.
+func recount(t *testing.T, g *generator) (reached map[milestone]int64, branches map[string]string) {
+	w := empty(t)
+	w.s.DisableSync()
+	if g.budget != 0 {
+		w.s.SetBudget(g.budget)
+	}
+	reached, branches = map[milestone]int64{}, map[string]string{}
+	for _, e := range g.log {
+		c, _, err := command.Decode(e.Data)
+		must(t, err)
+		_, err = w.s.Apply([]state.Entry{e})
+		must(t, err)
+		w.view(func(v *state.View) {
+			for _, row := range v.Rows("sessions") {
+				s := &command.Session{}
+				must(t, proto.Unmarshal([]byte(row), s))
+				has := func(counter state.Counter) bool { return reached[milestone{s.Id, counter}] != 0 }
+				note := func(counter state.Counter, when bool) {
+					if when && !has(counter) && !state.IsMonitoring(s) {
+						reached[milestone{s.Id, counter}] = c.ProposedAtNs
+					}
+				}
+				if !has(state.CountStarted) {
+					creator, _ := v.Client("ten_a", c.Actor.GetId())
+					branches[s.Id] = cmp.Or(creator.GetBranch(), state.BranchNone)
+				}
+				note(state.CountStarted, true)
+				note(state.CountFailed, s.State == state.Failed)
+				note(state.CountExpired, s.FinishedNs != 0 && s.Outcome == "" && !has(state.CountFailed)) // one TICK may also erase it
+				note(state.CountRetaken, s.State == state.Collecting && s.Failure != "")
+				for _, e := range s.Evidence {
+					note(state.CountRetaken, e.OnArrival)
+				}
+				first := !has(state.CountApproved) && !has(state.CountReview) && !has(state.CountRejected)
+				note(state.CountApproved, first && s.Outcome == state.Approved)
+				note(state.CountReview, first && s.Outcome == state.InReview)
+				note(state.CountRejected, first && s.Outcome == state.Rejected)
+				waits := has(state.CountReview) && !has(state.CountReviewApproved) && !has(state.CountReviewRejected)
+				note(state.CountReviewApproved, waits && s.Outcome == state.Approved)
+				note(state.CountReviewRejected, waits && s.Outcome == state.Rejected)
+			}
+		})
+	}
+	return reached, branches
+}
+
+// The histories have retakes, retries, replays, four eyes, reopened cases, rescreening and erasure, and end
+// with everybody erased.
+func TestStatisticsEqualARecount(t *testing.T) {
+	milestones := []state.Counter{state.CountStarted, state.CountExpired, state.CountFailed, state.CountRetaken, state.CountApproved,
+		state.CountReview, state.CountRejected, state.CountReviewApproved, state.CountReviewRejected}
+	seen := map[state.Counter]uint64{}
+	for seed := range uint64(12) {
+		g := newGenerator(t, seed)
+		g.lenient, g.noRestore = true, true // TestGenerator runs Check
+		g.kind = ""                         // a load test deletes the rows that the recount reads
+		must(t, play(func() {
+			g.found(command.Version)
+			for n := range 5 {
+				g.moves(movesPerRun / 3)
+				g.step(g.setBranch("cli_admin", fmt.Sprint("branch ", n%3)))
+			}
+			g.windDown()
+		}))
+		reached, branches := recount(t, g)
+		g.reopen()
+		quarter := int64(15 * time.Minute)
+		edges := []int64{0, (g.now + day) / quarter * quarter}
+		for _, at := range reached {
+			edges = append(edges, at/quarter*quarter, at/quarter*quarter+quarter)
+		}
+		edges = sortedSet(edges)
+		for n := range 40 {
+			from, to := oneOf(g, edges...), oneOf(g, edges...)
+			branch := oneOf(g, state.AllBranches, state.BranchNone, "branch 0", "branch 1", "branch 2")
+			if from, to = min(from, to), max(from, to); n == 0 {
+				from, to, branch = 0, edges[len(edges)-1], state.AllBranches
+			}
+			want, got := map[state.Counter]uint64{}, g.counted(branch, from, to)
+			for m, at := range reached {
+				if from <= at && at < to && (branch == state.AllBranches || branch == branches[m.session]) {
+					want[m.counter]++
+				}
+			}
+			for _, c := range milestones {
+				if seen[c] += got[c]; got[c] != want[c] {
+					t.Fatalf("seed %d, branch %q, %d to %d: counter %d is %d, and the recount %d", seed, branch, from, to, c, got[c], want[c])
+				}
+			}
+			if got[state.CountTimeToDecide] != want[state.CountReviewApproved]+want[state.CountReviewRejected] {
+				t.Fatalf("seed %d: %d times to decide, but the recount has %v", seed, got[state.CountTimeToDecide], want)
+			}
+		}
+	}
+	for _, c := range milestones {
+		if seen[c] == 0 {
+			t.Errorf("no history has counter %d", c)
+		}
+	}
+}
+
+func sortedSet(all []int64) []int64 {
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+func TestStatisticsOfACase(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	for _, id := range []string{"ses_early", "ses_late"} {
+		w.collected(id)
+		w.ok(w.submit(id))
+		w.ok(w.complete(id, 1, state.InReview))
+	}
+	w.ok(w.claim("ses_early", "cli_admin"))
+	w.now += int64(2*time.Minute - time.Millisecond)
+	w.ok(w.vote("ses_early", "cli_admin", state.Approved))
+	w.ok(w.claim("ses_late", "cli_admin")) // and abandoned
+	w.now += 2 * day
+	w.ok(w.settle("ses_late", state.Rejected))
+	got := w.counted(state.AllBranches, 0, w.now+day)
+	want := map[state.Counter]uint64{state.CountStarted: 2, state.CountAddedBytes: 20_000, state.CountReview: 2, state.CountReviewReason: 2,
+		state.CountTimeToResult: 2, state.CountTimeToDecide: 2, state.CountReviewApproved: 1, state.CountReviewRejected: 1, state.CountReviewerReason: 1,
+		state.CountDeadlinesMet: 1, state.CountReviewMS: uint64((2*time.Minute + state.ClaimLease + time.Millisecond).Milliseconds())}
+	if !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestStatisticsBeginWithTheUpgrade(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.collected("ses_1")
+	w.ok(w.submit("ses_1"))
+	if got := w.counted(state.AllBranches, 0, w.now+day); len(got) > 0 {
+		t.Errorf("version 4 counted %v", got)
+	}
+	w.ok(w.finalise(command.Version))
+	since := w.now
+	w.ok(w.complete("ses_1", 1, state.Approved))
+	w.view(func(v *state.View) {
+		if v.StatisticsSince() != since {
+			t.Errorf("counted since %d, want %d", v.StatisticsSince(), since)
+		}
+	})
+	if got := w.counted(state.BranchNone, 0, w.now+day); got[state.CountApproved] != 1 || got[state.CountStarted] != 0 {
+		t.Errorf("counted %v", got)
+	}
+}

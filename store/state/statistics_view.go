@@ -1,0 +1,86 @@
+package state
+
+import (
+	"bytes"
+	"time"
+)
+
+// AllBranches names the rows that hold the sum of a tenant's branches.
+const AllBranches = ""
+
+// The lengths of the intervals that have a row. Days in every time zone begin at a quarter hour, so any of
+// them can be added up exactly. The rows of whole days in UTC make long ranges fast.
+const (
+	quarterHour = 15 * time.Minute
+	wholeDay    = 24 * time.Hour
+)
+
+// RecentSpan is how long a tenant's counters are also kept by the minute, for alarms.
+const RecentSpan = 3 * time.Hour
+
+// statisticsKey returns the key of the row whose interval, of the given length, contains the time ns.
+func statisticsKey(tenant, branch string, length time.Duration, ns int64) []byte {
+	return key(tenant, branch, uint64Key(uint64(length/time.Minute))[6:]+uint64Key(uint64(max(0, ns)/int64(length)))[4:])
+}
+
+// recentMinute returns the key, the stamp and the counters of the minute that contains the time ns. The
+// minutes reuse their keys, so that nothing has to delete them; each row begins with the stamp of its minute.
+func recentMinute(r reader, tenant string, ns int64) (k, stamp []byte, row StatisticsRow) {
+	k, stamp = statisticsKey(tenant, AllBranches, time.Minute, ns%int64(RecentSpan)), []byte(uint64Key(uint64(ns/int64(time.Minute))))
+	if rest, current := bytes.CutPrefix(r.get(statistics, k), stamp); current {
+		row = rest
+	}
+	return k, stamp, row
+}
+
+// SupportsStatistics reports whether all members count verifications and know branches.
+func (v *View) SupportsStatistics() bool { return v.Version() >= sinceStatistics }
+
+// StatisticsSince returns the time before which verifications were not counted, in Unix nanoseconds, or 0 if
+// all were.
+func (v *View) StatisticsSince() int64 { return int64(metaUint64(v, metaStatisticsSince)) }
+
+// Statistics calls do for rows that together cover the time from from to to, both rounded down to a quarter
+// hour. do must not retain a row.
+func (v *View) Statistics(tenant, branch string, from, to time.Time, do func(StatisticsRow)) {
+	scan := func(length time.Duration, from, to time.Time) {
+		end := statisticsKey(tenant, branch, length, to.UnixNano())
+		v.scan(statistics, nil, statisticsKey(tenant, branch, length, from.UnixNano()), func(k, row []byte) bool {
+			inside := bytes.Compare(k, end) < 0
+			if inside {
+				do(row)
+			}
+			return inside
+		})
+	}
+	firstDay, endDay := from.Add(wholeDay-1).Truncate(wholeDay), to.Truncate(wholeDay)
+	if !firstDay.Before(endDay) {
+		scan(quarterHour, from, to)
+		return
+	}
+	scan(quarterHour, from, firstDay)
+	scan(wholeDay, firstDay, endDay)
+	scan(quarterHour, endDay, to)
+}
+
+// RecentStatistics calls do for the row of each minute that overlaps the time from from to to. Only the last
+// RecentSpan is sure to be kept.
+func (v *View) RecentStatistics(tenant string, from, to time.Time, do func(StatisticsRow)) {
+	for t := from.Truncate(time.Minute); t.Before(to); t = t.Add(time.Minute) {
+		_, _, row := recentMinute(v, tenant, t.UnixNano())
+		do(row)
+	}
+}
+
+// CountedBranches returns the branches for which anything was ever counted, in byte order.
+func (v *View) CountedBranches(tenant string) (names []string) {
+	for after, found := AllBranches, true; found; {
+		found = false
+		v.scan(statistics, tenantPrefix(tenant), append(key(tenant, after), 1), func(k, _ []byte) bool {
+			after, found = splitKey(k, 3)[1], true
+			names = append(names, after)
+			return false
+		})
+	}
+	return names
+}
