@@ -49,7 +49,8 @@ func oneLine(s string) string {
 
 // isJoiner reports whether r is invisible but part of ordinary spelling, as in Persian and Hebrew.
 func isJoiner(r rune) bool {
-	return r >= '\u200C' && r <= '\u200F' || r == '\u061C' || r == '\u034F' || unicode.Is(unicode.Variation_Selector, r)
+	return r >= '\u200C' && r <= '\u200F' || r == '\u061C' || r == '\u034F' ||
+		r >= '\uFE00' && unicode.Is(unicode.Variation_Selector, r) // the Mongolian ones before these need a font
 }
 
 // isControl reports whether r is invisible or acts on other characters.

@@ -3,6 +3,7 @@ package document
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -179,6 +180,9 @@ func readTypeface(path string) (*typeface, error) {
 func parseTypeface(path string, data []byte) (*typeface, error) {
 	t := &typeface{path: path, data: data}
 	return t, guard(path, func() error {
+		if !hasWholeTables(data) {
+			return errors.New("it is cut short, or is not an OpenType font")
+		}
 		loaders, err := opentype.NewLoaders(bytes.NewReader(data))
 		if err != nil {
 			return err
@@ -191,4 +195,27 @@ func parseTypeface(path string, data []byte) (*typeface, error) {
 		t.Font, err = font.NewFont(loaders[0])
 		return err
 	})
+}
+
+// hasWholeTables reports whether the tables of the first font lie within the file. The parser would allocate
+// whatever length a damaged directory claims.
+func hasWholeTables(data []byte) bool {
+	const header, record = 12, 16
+	directory := data
+	if bytes.HasPrefix(data, []byte("ttcf")) && len(data) >= header+4 {
+		directory = data[min(int(binary.BigEndian.Uint32(data[header:])), len(data)):]
+	}
+	if len(directory) < header || !slices.Contains([]string{"\x00\x01\x00\x00", "OTTO", "true"}, string(directory[:4])) {
+		return false
+	}
+	end := header + record*int(binary.BigEndian.Uint16(directory[4:]))
+	if end > len(directory) {
+		return false
+	}
+	for r := range slices.Chunk(directory[header:end], record) {
+		if offset, length := binary.BigEndian.Uint32(r[8:]), binary.BigEndian.Uint32(r[12:]); int(offset)+int(length) > len(data) {
+			return false
+		}
+	}
+	return true
 }

@@ -208,7 +208,8 @@ func letters(s string) []rune {
 // FuzzText checks that any text is rendered in any place, that it stays within its column, and that no character is lost.
 func FuzzText(f *testing.F) {
 	for _, seed := range append([]string{"", "\n", " ", strings.Repeat("W", 250), strings.Repeat("ب", 2100), ") Tj ET <</JS(x)>> \\", "\xff\x00\r\u2028\u2066\uFFFF",
-		"</title></style><script>alert(1)</script>", "a" + strings.Repeat("\u0301", 100), "\u200D\u0301", "مُحَمَّد لا الله (١٢) a", "👨‍👩‍👧 \uFE0F", "e\u0302\u0301 ﷽"}, names...) {
+		"</title></style><script>alert(1)</script>", "a" + strings.Repeat("\u0301", 100), "\u200D\u0301", "\u180F",
+		"مُحَمَّد لا الله (١٢) a", "👨‍👩‍👧 \uFE0F", "e\u0302\u0301 ﷽"}, names...) {
 		f.Add(seed, uint8(3))
 	}
 	f.Add("many columns", uint8(200))
