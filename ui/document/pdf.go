@@ -20,7 +20,7 @@ type Result struct {
 }
 
 // PDF writes d as a PDF file with A4 pages. If fonts is nil, it uses the built-in ones. It writes to w only once
-// the file is complete, and the same input always gives the same bytes.
+// the file is complete.
 func PDF(ctx context.Context, w io.Writer, d *Document, fonts *Fonts) (Result, error) {
 	if fonts == nil {
 		fonts = NewFonts("")

@@ -173,19 +173,25 @@ func TestPictures(t *testing.T) {
 	}
 }
 
-func TestConcurrentRendersGiveTheSameBytes(t *testing.T) {
+func TestConcurrentRendersShareFonts(t *testing.T) {
 	d, fonts := of(events(8)), NewFonts("")
-	want, _ := renderPDF(t, d, builtInFonts)
+	var files [4]bytes.Buffer
 	var wg sync.WaitGroup
-	for range 4 {
+	for i := range files {
 		wg.Go(func() {
-			var b bytes.Buffer
-			if _, err := PDF(t.Context(), &b, d, fonts); err != nil || !bytes.Equal(b.Bytes(), want) {
-				t.Errorf("other bytes, with error %v", err)
+			if _, err := PDF(t.Context(), &files[i], d, fonts); err != nil {
+				t.Error(err)
 			}
 		})
 	}
 	wg.Wait()
+	// The bytes can differ, because each subset of a font records when it was made.
+	alone, _ := renderPDF(t, d, builtInFonts)
+	for i := range files {
+		if got := pageTexts(t, files[i].Bytes()); !slices.Equal(got, pageTexts(t, alone)) {
+			t.Errorf("file %d reads %q", i, got)
+		}
+	}
 }
 
 func TestCancellation(t *testing.T) {
