@@ -180,6 +180,7 @@ bench: gatehouse
 	go run ./cmd/eval speed
 	go run ./cmd/eval service
 	go run ./cmd/eval console
+	go run ./cmd/eval statistics
 	go run ./cmd/eval keys
 	go run ./cmd/eval backup
 

@@ -919,6 +919,48 @@ func (e Slot) Valid() bool {
 	}
 }
 
+// Defines values for StatisticsBucket.
+const (
+	StatisticsBucketDay   StatisticsBucket = "day"
+	StatisticsBucketHour  StatisticsBucket = "hour"
+	StatisticsBucketMonth StatisticsBucket = "month"
+	StatisticsBucketWeek  StatisticsBucket = "week"
+)
+
+// Valid indicates whether the value is a known member of the StatisticsBucket enum.
+func (e StatisticsBucket) Valid() bool {
+	switch e {
+	case StatisticsBucketDay:
+		return true
+	case StatisticsBucketHour:
+		return true
+	case StatisticsBucketMonth:
+		return true
+	case StatisticsBucketWeek:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for StatisticsFormat.
+const (
+	StatisticsFormatCsv  StatisticsFormat = "csv"
+	StatisticsFormatJson StatisticsFormat = "json"
+)
+
+// Valid indicates whether the value is a known member of the StatisticsFormat enum.
+func (e StatisticsFormat) Valid() bool {
+	switch e {
+	case StatisticsFormatCsv:
+		return true
+	case StatisticsFormatJson:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TenantTest.
 const (
 	TenantTestLoad      TenantTest = "load"
@@ -1331,6 +1373,12 @@ type BlocklistRemoval struct {
 	RemovedAt time.Time `json:"removed_at"`
 }
 
+// BranchRequest defines model for BranchRequest.
+type BranchRequest struct {
+	// Branch The empty label removes the branch
+	Branch string `json:"branch"`
+}
+
 // Case defines model for Case.
 type Case struct {
 	// AssignedTo The user or client who is asked to take it
@@ -1527,6 +1575,7 @@ type Cases struct {
 
 // Client defines model for Client.
 type Client struct {
+	Branch     *string          `json:"branch,omitempty"`
 	CreatedAt  time.Time        `json:"created_at"`
 	Credential ClientCredential `json:"credential"`
 	Id         string           `json:"id"`
@@ -1540,6 +1589,9 @@ type ClientCredential string
 
 // ClientRequest defines model for ClientRequest.
 type ClientRequest struct {
+	// Branch Label under which the client's sessions are counted
+	Branch *string `json:"branch,omitempty"`
+
 	// Certificate PEM of the client's certificate; instead of an API key
 	Certificate *string `json:"certificate,omitempty"`
 	Name        string  `json:"name"`
@@ -3188,6 +3240,18 @@ type Review struct {
 // Role defines model for Role.
 type Role string
 
+// ScoreHistogram defines model for ScoreHistogram.
+type ScoreHistogram struct {
+	Bins []int64 `json:"bins"`
+
+	// Drift Population stability index against the previous period
+	Drift *float64 `json:"drift,omitempty"`
+	Max   float64  `json:"max"`
+	Min   float64  `json:"min"`
+	Pack  string   `json:"pack"`
+	Score string   `json:"score"`
+}
+
 // Screening defines model for Screening.
 type Screening struct {
 	// Alerts Hits that somebody must look at
@@ -3577,6 +3641,143 @@ type SlotRequest struct {
 	Path      *string `json:"path,omitempty"`
 	Shares    *int    `json:"shares,omitempty"`
 	Threshold *int    `json:"threshold,omitempty"`
+}
+
+// Statistics defines model for Statistics.
+type Statistics struct {
+	Branch      *string            `json:"branch,omitempty"`
+	BranchNames []string           `json:"branch_names"`
+	Branches    []StatisticsBranch `json:"branches"`
+	Bucket      StatisticsBucket   `json:"bucket"`
+	Current     StatisticsPeriod   `json:"current"`
+	From        string             `json:"from"`
+
+	// Notice Says that part of the range, or of the previous one, was not counted
+	Notice   *string          `json:"notice,omitempty"`
+	Previous StatisticsPeriod `json:"previous"`
+
+	// Restricted Fraud signals, scores and the reasons for reviews and rejections are withheld
+	Restricted bool                 `json:"restricted"`
+	Series     []StatisticsInterval `json:"series"`
+
+	// Since When counting began, if earlier verifications were not counted
+	Since *time.Time `json:"since,omitempty"`
+
+	// StoredBytes The tenant's pictures now
+	StoredBytes int64  `json:"stored_bytes"`
+	To          string `json:"to"`
+	Zone        string `json:"zone"`
+}
+
+// StatisticsAvailability The cluster's, whatever the tenant and branch.
+type StatisticsAvailability struct {
+	DownSeconds     float64 `json:"down_seconds"`
+	MeasuredSeconds float64 `json:"measured_seconds"`
+	Outages         int     `json:"outages"`
+	Share           float64 `json:"share"`
+}
+
+// StatisticsBranch defines model for StatisticsBranch.
+type StatisticsBranch struct {
+	Name string `json:"name"`
+
+	// Totals Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
+	Totals StatisticsTotals `json:"totals"`
+}
+
+// StatisticsBucket defines model for StatisticsBucket.
+type StatisticsBucket string
+
+// StatisticsCost defines model for StatisticsCost.
+type StatisticsCost struct {
+	Currency        string               `json:"currency"`
+	Parts           []StatisticsCostPart `json:"parts"`
+	PerVerification *float64             `json:"per_verification,omitempty"`
+
+	// PricePerCheck From the tariff, for comparison
+	PricePerCheck *float64 `json:"price_per_check,omitempty"`
+	Total         float64  `json:"total"`
+}
+
+// StatisticsCostPart defines model for StatisticsCostPart.
+type StatisticsCostPart struct {
+	Amount float64 `json:"amount"`
+
+	// Name compute, storage or review
+	Name  string  `json:"name"`
+	Share float64 `json:"share"`
+}
+
+// StatisticsCount defines model for StatisticsCount.
+type StatisticsCount struct {
+	Code  string `json:"code"`
+	Count int64  `json:"count"`
+}
+
+// StatisticsFormat defines model for StatisticsFormat.
+type StatisticsFormat string
+
+// StatisticsInterval defines model for StatisticsInterval.
+type StatisticsInterval struct {
+	// End Exclusive
+	End   time.Time `json:"end"`
+	Start time.Time `json:"start"`
+
+	// Totals Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
+	Totals StatisticsTotals `json:"totals"`
+}
+
+// StatisticsPeriod defines model for StatisticsPeriod.
+type StatisticsPeriod struct {
+	// Availability The cluster's, whatever the tenant and branch.
+	Availability *StatisticsAvailability `json:"availability,omitempty"`
+	Cost         *StatisticsCost         `json:"cost,omitempty"`
+
+	// End Exclusive
+	End              time.Time         `json:"end"`
+	FailureReasons   []StatisticsCount `json:"failure_reasons"`
+	FraudSignals     []StatisticsCount `json:"fraud_signals"`
+	RejectionReasons []StatisticsCount `json:"rejection_reasons"`
+	RetakeReasons    []StatisticsCount `json:"retake_reasons"`
+	ReviewReasons    []StatisticsCount `json:"review_reasons"`
+	ReviewerReasons  []StatisticsCount `json:"reviewer_reasons"`
+	Scores           []ScoreHistogram  `json:"scores"`
+	Start            time.Time         `json:"start"`
+
+	// Totals Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
+	Totals StatisticsTotals `json:"totals"`
+}
+
+// StatisticsTotals Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
+type StatisticsTotals struct {
+	AddedBytes          int64    `json:"added_bytes"`
+	ApprovalRate        *float64 `json:"approval_rate,omitempty"`
+	Approved            int64    `json:"approved"`
+	Attacks             *int64   `json:"attacks,omitempty"`
+	ComputeSeconds      float64  `json:"compute_seconds"`
+	DeadlineRate        *float64 `json:"deadline_rate,omitempty"`
+	DeadlinesMet        int64    `json:"deadlines_met"`
+	DecideMedianSeconds *float64 `json:"decide_median_seconds,omitempty"`
+	DecideP90Seconds    *float64 `json:"decide_p90_seconds,omitempty"`
+	ErrorRate           *float64 `json:"error_rate,omitempty"`
+	Errors              int64    `json:"errors"`
+	Expired             int64    `json:"expired"`
+	Failed              int64    `json:"failed"`
+	OtherDecisions      int64    `json:"other_decisions"`
+	Rejected            int64    `json:"rejected"`
+	RejectionRate       *float64 `json:"rejection_rate,omitempty"`
+	ResultMedianSeconds *float64 `json:"result_median_seconds,omitempty"`
+	ResultP90Seconds    *float64 `json:"result_p90_seconds,omitempty"`
+	RetakeRate          *float64 `json:"retake_rate,omitempty"`
+	Retaken             int64    `json:"retaken"`
+	Review              int64    `json:"review"`
+	ReviewApproved      int64    `json:"review_approved"`
+	ReviewMinutes       float64  `json:"review_minutes"`
+	ReviewRate          *float64 `json:"review_rate,omitempty"`
+	ReviewRejected      int64    `json:"review_rejected"`
+	Started             int64    `json:"started"`
+	Suspected           *int64   `json:"suspected,omitempty"`
+	Verifications       int64    `json:"verifications"`
 }
 
 // Status defines model for Status.
@@ -4403,6 +4604,27 @@ type WithdrawModelsParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// GetStatisticsParams defines parameters for GetStatistics.
+type GetStatisticsParams struct {
+	// From First day, as YYYY-MM-DD. Default: 29 days before the last
+	From *string `form:"from,omitempty" json:"from,omitempty"`
+
+	// To Last day, as YYYY-MM-DD. Default: today
+	To *string `form:"to,omitempty" json:"to,omitempty"`
+
+	// Zone IANA time zone in which days begin. Default: UTC
+	Zone *string `form:"zone,omitempty" json:"zone,omitempty"`
+
+	// Branch One of `branch_names`. Default: all
+	Branch *string `form:"branch,omitempty" json:"branch,omitempty"`
+
+	// Bucket Default: by the length of the range
+	Bucket *StatisticsBucket `form:"bucket,omitempty" json:"bucket,omitempty"`
+
+	// Format Default: json
+	Format *StatisticsFormat `form:"format,omitempty" json:"format,omitempty"`
+}
+
 // ControlRescreeningParams defines parameters for ControlRescreening.
 type ControlRescreeningParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -4702,6 +4924,9 @@ type RetakeCaseJSONRequestBody = CaseRetake
 
 // CreateClientJSONRequestBody defines body for CreateClient for application/json ContentType.
 type CreateClientJSONRequestBody = ClientRequest
+
+// SetBranchJSONRequestBody defines body for SetBranch for application/json ContentType.
+type SetBranchJSONRequestBody = BranchRequest
 
 // InviteNodeJSONRequestBody defines body for InviteNode for application/json ContentType.
 type InviteNodeJSONRequestBody = InvitationRequest

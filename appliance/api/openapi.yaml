@@ -69,6 +69,7 @@ tags:
   - {name: connectors, description: Your own services that are asked about customers}
   - {name: webhooks, description: Signed requests to your own systems}
   - {name: policy, description: "Rules and settings, which a tenant changes itself"}
+  - {name: reports, description: Figures and files for management and regulators}
   - {name: audit, description: The tamper-evident log}
   - {name: models, description: Migration of the whole cluster to another model pack}
   - {name: administration}
@@ -1044,6 +1045,63 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/clients/{client}/branch:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    put:
+      operationId: setBranch
+      x-roles: [tenant_admin]
+      x-audit: client.branch
+      tags: [administration]
+      summary: Set the branch under which a client's sessions are counted
+      description: Existing sessions keep their branch.
+      parameters: [{name: client, in: path, required: true, schema: {type: string, maxLength: 64}}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/BranchRequest"}
+            example: {branch: Harbour}
+      responses:
+        "200": {description: The client, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/reports/statistics:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getStatistics
+      x-roles: [operator, reviewer, compliance, auditor, tenant_admin, monitor]
+      tags: [reports]
+      summary: Figures of the tenant's verifications, by time and branch
+      description: |
+        The figures hold no personal data, and erasure does not change them. `docs/reports.md` defines each.
+        Operators and monitors get no fraud signals. Only those who may read the tariff get the cost.
+      parameters:
+        - {name: from, in: query, description: "First day, as YYYY-MM-DD. Default: 29 days before the last", schema: {type: string}}
+        - {name: to, in: query, description: "Last day, as YYYY-MM-DD. Default: today", schema: {type: string}}
+        - {name: zone, in: query, description: "IANA time zone in which days begin. Default: UTC", schema: {type: string}}
+        - {name: branch, in: query, description: "One of `branch_names`. Default: all", schema: {type: string}}
+        - {name: bucket, in: query, description: "Default: by the length of the range", schema: {$ref: "#/components/schemas/StatisticsBucket"}}
+        - {name: format, in: query, description: "Default: json", schema: {$ref: "#/components/schemas/StatisticsFormat"}}
+      responses:
+        "200":
+          description: The figures
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Statistics"}}
+            text/csv: {schema: {type: string, format: binary}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/users:
@@ -4246,6 +4304,7 @@ components:
       properties:
         name: {type: string, minLength: 1, maxLength: 128}
         roles: {type: array, minItems: 1, maxItems: 7, items: {$ref: "#/components/schemas/Role"}}
+        branch: {type: string, maxLength: 64, description: Label under which the client's sessions are counted}
         certificate: {type: string, maxLength: 16384, description: "PEM of the client's certificate; instead of an API key"}
     Client:
       type: object
@@ -4254,9 +4313,139 @@ components:
         id: {type: string}
         name: {type: string}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
+        branch: {type: string}
         credential: {$ref: "#/components/schemas/ClientCredential"}
         created_at: {type: string, format: date-time}
         revoked_at: {type: string, format: date-time}
+    BranchRequest:
+      type: object
+      required: [branch]
+      additionalProperties: false
+      properties:
+        branch: {type: string, maxLength: 64, description: The empty label removes the branch}
+    StatisticsBucket: {type: string, enum: [hour, day, week, month]}
+    StatisticsFormat: {type: string, enum: [json, csv]}
+    Statistics:
+      type: object
+      required: [from, to, zone, bucket, restricted, current, previous, series, branches, branch_names, stored_bytes]
+      properties:
+        from: {type: string}
+        to: {type: string}
+        zone: {type: string}
+        branch: {type: string}
+        bucket: {$ref: "#/components/schemas/StatisticsBucket"}
+        since: {type: string, format: date-time, description: "When counting began, if earlier verifications were not counted"}
+        notice: {type: string, description: "Says that part of the range, or of the previous one, was not counted"}
+        restricted: {type: boolean, description: "Fraud signals, scores and the reasons for reviews and rejections are withheld"}
+        current: {$ref: "#/components/schemas/StatisticsPeriod"}
+        previous: {$ref: "#/components/schemas/StatisticsPeriod"}
+        series: {type: array, items: {$ref: "#/components/schemas/StatisticsInterval"}}
+        branches: {type: array, items: {$ref: "#/components/schemas/StatisticsBranch"}}
+        branch_names: {type: array, items: {type: string}}
+        stored_bytes: {type: integer, format: int64, description: "The tenant's pictures now"}
+    StatisticsPeriod:
+      type: object
+      required: [start, end, totals, review_reasons, rejection_reasons, reviewer_reasons, retake_reasons, failure_reasons, fraud_signals, scores]
+      properties:
+        start: {type: string, format: date-time}
+        end: {type: string, format: date-time, description: "Exclusive"}
+        totals: {$ref: "#/components/schemas/StatisticsTotals"}
+        review_reasons: {type: array, items: {$ref: "#/components/schemas/StatisticsCount"}}
+        rejection_reasons: {type: array, items: {$ref: "#/components/schemas/StatisticsCount"}}
+        reviewer_reasons: {type: array, items: {$ref: "#/components/schemas/StatisticsCount"}}
+        retake_reasons: {type: array, items: {$ref: "#/components/schemas/StatisticsCount"}}
+        failure_reasons: {type: array, items: {$ref: "#/components/schemas/StatisticsCount"}}
+        fraud_signals: {type: array, items: {$ref: "#/components/schemas/StatisticsCount"}}
+        scores: {type: array, items: {$ref: "#/components/schemas/ScoreHistogram"}}
+        availability: {$ref: "#/components/schemas/StatisticsAvailability"}
+        cost: {$ref: "#/components/schemas/StatisticsCost"}
+    StatisticsInterval:
+      type: object
+      required: [start, end, totals]
+      properties:
+        start: {type: string, format: date-time}
+        end: {type: string, format: date-time, description: "Exclusive"}
+        totals: {$ref: "#/components/schemas/StatisticsTotals"}
+    StatisticsBranch:
+      type: object
+      required: [name, totals]
+      properties:
+        name: {type: string}
+        totals: {$ref: "#/components/schemas/StatisticsTotals"}
+    StatisticsCount:
+      type: object
+      required: [code, count]
+      properties:
+        code: {type: string}
+        count: {type: integer, format: int64}
+    StatisticsTotals:
+      type: object
+      description: Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
+      required: [started, verifications, approved, review, rejected, retaken, expired, failed, errors, review_approved, review_rejected, deadlines_met, other_decisions, added_bytes, compute_seconds, review_minutes]
+      properties:
+        started: {type: integer, format: int64}
+        verifications: {type: integer, format: int64}
+        approved: {type: integer, format: int64}
+        review: {type: integer, format: int64}
+        rejected: {type: integer, format: int64}
+        retaken: {type: integer, format: int64}
+        expired: {type: integer, format: int64}
+        failed: {type: integer, format: int64}
+        errors: {type: integer, format: int64}
+        review_approved: {type: integer, format: int64}
+        review_rejected: {type: integer, format: int64}
+        deadlines_met: {type: integer, format: int64}
+        other_decisions: {type: integer, format: int64}
+        added_bytes: {type: integer, format: int64}
+        suspected: {type: integer, format: int64}
+        attacks: {type: integer, format: int64}
+        approval_rate: {type: number, format: double}
+        review_rate: {type: number, format: double}
+        rejection_rate: {type: number, format: double}
+        retake_rate: {type: number, format: double}
+        deadline_rate: {type: number, format: double}
+        error_rate: {type: number, format: double}
+        decide_median_seconds: {type: number, format: double}
+        decide_p90_seconds: {type: number, format: double}
+        result_median_seconds: {type: number, format: double}
+        result_p90_seconds: {type: number, format: double}
+        compute_seconds: {type: number, format: double}
+        review_minutes: {type: number, format: double}
+    ScoreHistogram:
+      type: object
+      required: [pack, score, min, max, bins]
+      properties:
+        pack: {type: string}
+        score: {type: string}
+        min: {type: number, format: double}
+        max: {type: number, format: double}
+        bins: {type: array, items: {type: integer, format: int64}}
+        drift: {type: number, format: double, description: "Population stability index against the previous period"}
+    StatisticsAvailability:
+      type: object
+      description: The cluster's, whatever the tenant and branch.
+      required: [share, measured_seconds, down_seconds, outages]
+      properties:
+        share: {type: number, format: double}
+        measured_seconds: {type: number, format: double}
+        down_seconds: {type: number, format: double}
+        outages: {type: integer}
+    StatisticsCost:
+      type: object
+      required: [currency, total, parts]
+      properties:
+        currency: {type: string}
+        total: {type: number, format: double}
+        per_verification: {type: number, format: double}
+        price_per_check: {type: number, format: double, description: "From the tariff, for comparison"}
+        parts: {type: array, items: {$ref: "#/components/schemas/StatisticsCostPart"}}
+    StatisticsCostPart:
+      type: object
+      required: [name, amount, share]
+      properties:
+        name: {type: string, description: "compute, storage or review"}
+        amount: {type: number, format: double}
+        share: {type: number, format: double}
     Clients:
       type: object
       required: [clients]

@@ -20,6 +20,15 @@ func (c *Client) Clients(ctx context.Context, cursor string) (*api.Clients, erro
 	return doJSON[api.Clients](ctx, c, newGet("v1", "clients").withQuery("cursor", cursor))
 }
 
+// SetBranch sets the branch under which a client's future sessions are counted. The empty label removes it.
+func (c *Client) SetBranch(ctx context.Context, client, branch string) (*api.Client, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "clients", client, "branch"}}.withJSON(api.BranchRequest{Branch: branch})
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Client](ctx, c, r)
+}
+
 // RevokeClient revokes a client's credential immediately.
 func (c *Client) RevokeClient(ctx context.Context, client string) (*api.Client, error) {
 	return doJSON[api.Client](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "clients", client}})

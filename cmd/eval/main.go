@@ -34,6 +34,7 @@ import (
 	"gatehouse/cmd/eval/screening"
 	"gatehouse/cmd/eval/service"
 	"gatehouse/cmd/eval/speed"
+	"gatehouse/cmd/eval/statistics"
 )
 
 const usage = `Usage: go run ./cmd/eval COMMAND [flags]
@@ -52,6 +53,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   keys       replace the keys of 200,000 people
   backup     kill a node and restore it: what is lost (RPO), how long it takes (RTO)
   console    decide cases in a browser, by keys alone; a queue of 100,000
+  statistics load the report of a year with a million sessions in 200 branches
   clients    verify with generated clients of other languages; try the API's schema
   screening  look for invented persons on sanctions lists, however they are written
   peers      read the same passports with other programs
@@ -187,6 +189,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 			f.scale.Program, f.scale.Only = f.binary, f.only
 			return scale.Run(ctx, r, f.scale)
 		},
+		"statistics": func(ctx context.Context, r *figure.Report) error { return statistics.Run(ctx, r, f.scale.Sessions) },
 		"keys": func(ctx context.Context, r *figure.Report) error {
 			return rotation.Run(ctx, r, rotation.Options{People: f.rows})
 		},
@@ -236,7 +239,7 @@ func (f *flags) set() *flag.FlagSet {
 	fs.StringVar(&f.cluster.Etcd, "etcd", filepath.Join(figure.BuildDir, "bench", "etcdpeer"), "the built `FILE` of cmd/eval/peers (cluster)")
 	fs.StringVar(&f.cluster.Rqlited, "rqlited", "", "rqlite's server, a `FILE`; else the one on PATH (cluster)")
 	fs.IntVar(&f.cluster.Nodes, "nodes", cluster.Nodes, "`N` nodes of each, 3 or 1; goals are for 3 (cluster)")
-	fs.IntVar(&f.scale.Sessions, "sessions", scale.Usual, "decide `N` sessions, each with a template (scale)")
+	fs.IntVar(&f.scale.Sessions, "sessions", scale.Usual, "decide `N` sessions, each with a template (scale), or count them (statistics)")
 	fs.BoolVar(&f.scale.Keep, "keep", false, "leave the data directories for the next run, which adds what they lack (scale)")
 	return fs
 }

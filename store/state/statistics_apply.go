@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -71,6 +70,25 @@ func (a *applier) count(s *command.Session, tallies ...Tally) {
 	a.put(statistics, k, row.appendSum(stamp, tallies))
 }
 
+// SeedStatistics counts tallies at the time ns as a command would, but outside the log. It is only for a
+// benchmark's own state: the commands of a million sessions would take an hour.
+func (s *State) SeedStatistics(tenant, branch string, ns int64, tallies ...Tally) (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.begin(); err != nil {
+		return err
+	}
+	a := &applier{tx: tx{tableReader: s.rows}, Command: &command.Command{ProposedAtNs: ns}}
+	a.count(&command.Session{Tenant: tenant, Branch: branch}, tallies...)
+	if s.hash, err = a.flush(s.hash, &s.scratch); err != nil {
+		return s.fail(err)
+	}
+	if s.pending++; s.pending < maxPending {
+		return nil
+	}
+	return s.commit()
+}
+
 // countStart counts a new session and fixes its branch, so that a later change of the label rewrites no history.
 func (a *applier) countStart(s *command.Session) error {
 	if !a.isVersionActive(sinceStatistics) {
@@ -126,7 +144,7 @@ func (a *applier) countResult(s *command.Session, p *command.Complete) {
 		outcome = CountRejected
 		codes(CountRejectionReason, p.Reasons)
 	}
-	tallies = append(tallies, Tally{outcome, "", 1}, durationTally(CountTimeToResult, a.ProposedAtNs-s.SubmittedNs))
+	tallies = append(tallies, Tally{outcome, "", 1}, DurationTally(CountTimeToResult, a.ProposedAtNs-s.SubmittedNs))
 	if signals := p.Observed.GetFraudSignals(); len(signals) > 0 {
 		tallies = append(tallies, Tally{CountSuspected, "", 1})
 		codes(CountFraudSignal, signals)
@@ -135,7 +153,7 @@ func (a *applier) countResult(s *command.Session, p *command.Complete) {
 		tallies = append(tallies, Tally{CountAttacks, "", 1})
 	}
 	for score, bin := range p.Observed.GetScoreBins() { // count sorts them
-		tallies = append(tallies, Tally{CountScore, string(key(p.Pack, score, strconv.Itoa(int(bin)))), 1})
+		tallies = append(tallies, ScoreTally(p.Pack, score, bin))
 	}
 	a.count(s, tallies...)
 }
@@ -158,7 +176,7 @@ func (a *applier) countDecision(s *command.Session, c *command.Case, outcome str
 		a.count(s, Tally{CountOtherDecisions, "", 1})
 		return
 	}
-	tallies := []Tally{durationTally(CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}
+	tallies := []Tally{DurationTally(CountTimeToDecide, a.ProposedAtNs-s.InReviewNs)}
 	if !c.Late && a.monotonicTime() < c.DueNs {
 		tallies = append(tallies, Tally{CountDeadlinesMet, "", 1})
 	}

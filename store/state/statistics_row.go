@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"slices"
+	"strconv"
 	"time"
 )
 
@@ -111,11 +112,16 @@ func (r StatisticsRow) appendSum(b []byte, sorted []Tally) []byte {
 // a bin is within 3.2 % of every duration in it.
 const durationBits = 4
 
-// durationTally counts a duration in its bin of milliseconds.
-func durationTally(c Counter, ns int64) Tally {
+// DurationTally counts a duration in its bin of milliseconds.
+func DurationTally(c Counter, ns int64) Tally {
 	ms := uint64(max(0, ns) / int64(time.Millisecond))
 	shift := max(0, bits.Len64(ms)-1-durationBits)
 	return Tally{c, string(binary.BigEndian.AppendUint16(nil, uint16(shift<<durationBits+int(ms>>shift)))), 1}
+}
+
+// ScoreTally counts a score of a model pack in its bin.
+func ScoreTally(pack, score string, bin uint32) Tally {
+	return Tally{CountScore, string(key(pack, score, strconv.Itoa(int(bin)))), 1}
 }
 
 // DurationBin returns the number of the bin that a label names. Longer durations have higher numbers.

@@ -49,6 +49,8 @@ func Routes() []Route {
 		{"listClients", "GET", "/v1/clients", []Role{TenantAdmin}, "", 0},
 		{"createClient", "POST", "/v1/clients", []Role{TenantAdmin}, "client.create", 0},
 		{"revokeClient", "DELETE", "/v1/clients/{client}", []Role{TenantAdmin}, "client.revoke", 0},
+		{"setBranch", "PUT", "/v1/clients/{client}/branch", []Role{TenantAdmin}, "client.branch", 0},
+		{"getStatistics", "GET", "/v1/reports/statistics", []Role{Operator, Reviewer, Compliance, Auditor, TenantAdmin, Monitor}, "", 0},
 		{"listUsers", "GET", "/v1/users", []Role{TenantAdmin}, "", 0},
 		{"inviteUser", "POST", "/v1/users", []Role{TenantAdmin}, "user.create", 0},
 		{"changeUser", "PUT", "/v1/users/{user}", []Role{TenantAdmin}, "user.change", 0},

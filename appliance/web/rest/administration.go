@@ -42,7 +42,7 @@ func enrolledResponse(e *admin.Enrolment) api.Enrolled {
 }
 
 func clientResponse(c *command.Client) api.Client {
-	out := api.Client{Id: c.Id, Name: c.Name, Roles: []api.Role{}, Credential: api.ClientCredentialKey,
+	out := api.Client{Id: c.Id, Name: c.Name, Branch: ptrOrNil(c.Branch), Roles: []api.Role{}, Credential: api.ClientCredentialKey,
 		CreatedAt: timeFromNs(c.CreatedNs), RevokedAt: optionalTime(c.RevokedNs)}
 	if len(c.Certificate) > 0 {
 		out.Credential = api.ClientCredentialCertificate
@@ -184,11 +184,25 @@ func (s *Server) CreateClient(w http.ResponseWriter, r *http.Request, params api
 		if err != nil {
 			return err
 		}
-		made, err := s.Admin.CreateClient(r.Context(), c, in.Name, roles, certificate, idem)
+		made, err := s.Admin.CreateClientIn(r.Context(), c, in.Name, valueOrZero(in.Branch), roles, certificate, idem)
 		if err != nil {
 			return err
 		}
 		return writeJSON(w, http.StatusCreated, enrolledResponse(made))
+	})
+}
+
+func (s *Server) SetBranch(w http.ResponseWriter, r *http.Request, id string) {
+	s.handle(w, r, func(c access.Caller) error {
+		var in api.BranchRequest
+		if _, err := readJSON(r, &in); err != nil {
+			return err
+		}
+		row, err := s.Admin.SetBranch(r.Context(), c, id, in.Branch)
+		if err != nil {
+			return err
+		}
+		return writeJSON(w, http.StatusOK, clientResponse(row))
 	})
 }
 

@@ -146,6 +146,7 @@ func TestExamples(t *testing.T) {
 		send(admin, id, nil).Refused(t, "cluster-state") // no pack was imported
 	}
 	send(admin, "setQuota", map[string]string{"tenant": tenant}).Want(t, 200)
+	send(admin, "setBranch", map[string]string{"client": admin.Do(t, "GET", "/v1/clients", nil).Text(t, "clients.0.id")}).Want(t, 200)
 	send(admin, "setTariff", nil).Want(t, 200)
 	w := appliancetest.Witness(t)
 	for id, change := range map[string]map[string]string{ // the examples cannot know the log's contents

@@ -36,6 +36,7 @@ Example:
 					n.request.Roles = append(n.request.Roles, api.Role(s))
 					return nil
 				})
+				fs.Func("branch", "`LABEL` under which reports count the client's sessions", func(s string) error { n.request.Branch = &s; return nil })
 				fs.StringVar(&n.certificate, "certificate", "", "PEM `FILE` with the client's certificate")
 				n.out, n.force = defineProfileOutFlags(fs)
 				n.key = cli.DefineIdempotencyKey(fs)
@@ -60,6 +61,16 @@ Example:
 			},
 		},
 		{
+			Name: "client branch", Args: "CLIENT LABEL", Online: true, Summary: "set the branch under which reports count a client's sessions",
+			Manual: `
+Several clients may share a label. Existing sessions keep their branch. An empty label
+("") removes it.
+
+Example:
+  gatehouse client branch cli_06c2t0e6o1qk5f3b2a1s9d8f7g "Old Town"`,
+			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return setBranch },
+		},
+		{
 			Name: "client revoke", Args: "CLIENT", Online: true, Summary: "revoke a client's credential immediately",
 			Manual: `
 The client's key or certificate is refused from now on. This cannot be undone. To
@@ -79,6 +90,14 @@ Example:
 			},
 		},
 	}
+}
+
+func setBranch(ctx context.Context, c *cli.Call, args []string) error {
+	if err := cli.CheckArgs(args, "CLIENT", "LABEL"); err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.SetBranch(ctx, args[0], args[1]) },
+		func(r *api.Client) string { return describeClients(&api.Clients{Clients: []api.Client{*r}}) })
 }
 
 type clientCreateFlags struct {
@@ -133,7 +152,11 @@ func describeClients(all *api.Clients) string {
 		if c.RevokedAt != nil {
 			state = "revoked " + cli.FormatTime(*c.RevokedAt)
 		}
-		fmt.Fprintf(&w, "%s  %-11s  %-31s  %s  %s\n", c.Id, c.Credential, state, cli.OneLine(c.Name), cli.JoinCommas(c.Roles))
+		fmt.Fprintf(&w, "%s  %-11s  %-31s  %s  %s", c.Id, c.Credential, state, cli.OneLine(c.Name), cli.JoinCommas(c.Roles))
+		if c.Branch != nil {
+			fmt.Fprintf(&w, "  branch %s", cli.OneLine(*c.Branch))
+		}
+		w.WriteByte('\n')
 	}
 	return w.String()
 }

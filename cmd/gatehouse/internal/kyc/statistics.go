@@ -1,0 +1,138 @@
+package kyc
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// StatisticsCommand returns the command that prints a tenant's figures.
+func StatisticsCommand() cli.Command {
+	return cli.Command{
+		Name: "report statistics", Online: true, Summary: "show volume, rates, reasons and cost, by time and branch",
+		Manual: `
+Prints the figures of a range of days beside those of as many days before it, then
+the reasons and the branches. --json and --csv add a series by hour, day, week or
+month, and the score histograms. Operators and monitors get no fraud signals.
+
+Example:
+  gatehouse report statistics --from 2026-11-01 --to 2026-11-30 --zone Europe/Berlin
+  gatehouse report statistics --branch Harbour --bucket week --csv > harbour.csv`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			f := &statisticsFlags{}
+			fs.StringVar(&f.query.From, "from", "", "first `DAY`, as YYYY-MM-DD (default: 29 days before the last)")
+			fs.StringVar(&f.query.To, "to", "", "last `DAY`, as YYYY-MM-DD (default: today)")
+			fs.StringVar(&f.query.Zone, "zone", "", "time `ZONE` in which days begin, such as Europe/Berlin (default: UTC)")
+			fs.StringVar(&f.query.Branch, "branch", "", "count only the branch with this `LABEL`")
+			fs.StringVar((*string)(&f.query.Bucket), "bucket", "", "`LENGTH` of the series' intervals: hour, day, week or month (default: by the range)")
+			fs.BoolVar(&f.csv, "csv", false, "print CSV")
+			return f.run
+		},
+	}
+}
+
+type statisticsFlags struct {
+	query client.StatisticsQuery
+	csv   bool
+}
+
+func (f *statisticsFlags) run(ctx context.Context, c *cli.Call, args []string) error {
+	if err := cli.CheckArgs(args); err != nil {
+		return err
+	}
+	if !f.csv {
+		return cli.CallAndPrint(c, func(n *client.Client) (*api.Statistics, error) { return n.Statistics(ctx, f.query) }, describeStatistics)
+	}
+	if c.JSON || c.JSONL {
+		return fmt.Errorf("%w: choose either --csv or --json", cli.ErrUsage)
+	}
+	node, err := c.Node.Client()
+	if err != nil {
+		return err
+	}
+	file, err := node.StatisticsCSV(ctx, f.query)
+	if err != nil {
+		return err
+	}
+	_, err = c.Out.Write(file)
+	return err
+}
+
+func describeStatistics(s *api.Statistics) string {
+	var out strings.Builder
+	fmt.Fprintf(&out, "%s to %s (%s), %s\n", s.From, s.To, s.Zone, cli.OneLine(cli.ValueOr(s.Branch, "all branches")))
+	if s.Notice != nil {
+		fmt.Fprintln(&out, *s.Notice)
+	}
+	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
+	fmt.Fprint(w, "\n\tthis period\tprevious\n")
+	previous := periodLines(s.Previous)
+	for i, line := range periodLines(s.Current) {
+		fmt.Fprintf(w, "%s\t%s\t%s\n", line[0], line[1], previous[i][1])
+	}
+	breakdown := func(title string, all []api.StatisticsCount) {
+		if len(all) > 0 {
+			fmt.Fprintf(w, "\n%s\n", title)
+		}
+		for _, c := range all {
+			fmt.Fprintf(w, "  %s\t%d\n", cli.OneLine(c.Code), c.Count)
+		}
+	}
+	breakdown("Review reasons", s.Current.ReviewReasons)
+	breakdown("Rejection reasons", s.Current.RejectionReasons)
+	breakdown("Reviewers' rejection reasons", s.Current.ReviewerReasons)
+	breakdown("Retake reasons", s.Current.RetakeReasons)
+	breakdown("Failure reasons", s.Current.FailureReasons)
+	breakdown("Fraud signals", s.Current.FraudSignals)
+	if len(s.Branches) > 0 {
+		fmt.Fprint(w, "\nBranch\tverifications\tapproved\treview\tdeadlines met\n")
+	}
+	for _, b := range s.Branches {
+		t := b.Totals
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", cli.OneLine(b.Name), t.Verifications, formatRate(t.ApprovalRate), formatRate(t.ReviewRate), formatRate(t.DeadlineRate))
+	}
+	w.Flush()
+	return out.String()
+}
+
+// periodLines returns the name and value of each main figure. A dash stands for one that is undefined or withheld.
+func periodLines(p api.StatisticsPeriod) [][2]string {
+	t, suspected, availability, price := p.Totals, "-", "-", "-"
+	if t.Suspected != nil {
+		suspected = fmt.Sprint(*t.Suspected)
+	}
+	if p.Availability != nil {
+		availability = fmt.Sprintf("%.3f %%", 100*p.Availability.Share)
+	}
+	if p.Cost != nil && p.Cost.PerVerification != nil {
+		price = fmt.Sprintf("%.4f %s", *p.Cost.PerVerification, p.Cost.Currency)
+	}
+	return [][2]string{
+		{"Sessions started", fmt.Sprint(t.Started)}, {"Verifications", fmt.Sprint(t.Verifications)},
+		{"Approved automatically", formatRate(t.ApprovalRate)}, {"Sent to review", formatRate(t.ReviewRate)},
+		{"Rejected automatically", formatRate(t.RejectionRate)}, {"Retake rate", formatRate(t.RetakeRate)}, {"Error rate", formatRate(t.ErrorRate)},
+		{"Time to decide, median", formatQuantile(t.DecideMedianSeconds)}, {"Time to decide, p90", formatQuantile(t.DecideP90Seconds)},
+		{"Deadlines met", formatRate(t.DeadlineRate)}, {"With a fraud signal", suspected}, {"Availability", availability}, {"Cost per verification", price},
+	}
+}
+
+func formatRate(share *float64) string {
+	if share == nil {
+		return "-"
+	}
+	return fmt.Sprintf("%.1f %%", *share*100)
+}
+
+func formatQuantile(seconds *float64) string {
+	if seconds == nil {
+		return "-"
+	}
+	return time.Duration(*seconds * float64(time.Second)).Round(time.Second).String()
+}
