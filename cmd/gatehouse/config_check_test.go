@@ -86,6 +86,22 @@ func TestConfigCheckOfGPUs(t *testing.T) {
 	}
 }
 
+// A damaged font is named, by the check and in the node's log, but does not keep the node from starting.
+func TestConfigWithADamagedFont(t *testing.T) {
+	fonts := filepath.Dir(saveFile(t, "damaged.ttf", []byte("not a font")))
+	file := saveFile(t, "gatehouse.yaml", []byte("data: "+t.TempDir()+"/data\nlisten: 127.0.0.1:0\nfonts-dir: "+fonts+"\n"))
+	o := gatehouse(t, "config", "check", file)
+	if o.code != 0 {
+		t.Errorf("%+v", o)
+	}
+	o.says(t, "warning", "gatehouse.yaml:3:", "damaged.ttf")
+	s := serve(t, "--fonts-dir", fonts)
+	s.stop(t)
+	if log := s.log.String(); !strings.Contains(log, "damaged.ttf") {
+		t.Errorf("the log does not name the font: %s", log)
+	}
+}
+
 func TestConfigTypos(t *testing.T) {
 	for _, c := range []struct{ text, at, says string }{
 		{"applicant-days: 030", "2:17", "octal number, 24"},

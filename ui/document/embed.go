@@ -60,7 +60,8 @@ func (e *embeddedFont) write(f *file) (ref, error) {
 	if e.face.isCFF {
 		kind, program = "/CIDFontType0", fmt.Sprintf("/FontFile3 %v", f.addCompressed("/Subtype/CIDFontType0C", s.program))
 	} else {
-		kind, program = "/CIDFontType2/CIDToGIDMap/Identity", fmt.Sprintf("/FontFile2 %v", f.addCompressed(fmt.Sprintf("/Length1 %d", len(s.program)), s.program))
+		kind = "/CIDFontType2/CIDToGIDMap/Identity"
+		program = fmt.Sprintf("/FontFile2 %v", f.addCompressed(fmt.Sprintf("/Length1 %d", len(s.program)), s.program))
 	}
 	name := e.name()
 	// Flags 4 says that the font has glyphs outside the Latin set. The stem width is required, but only used to imitate a missing font.

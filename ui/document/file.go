@@ -110,7 +110,8 @@ func (f *file) finish(d *Document) error {
 	for _, offset := range f.offsets {
 		fmt.Fprintf(&f.out, "%010d 00000 n \n", offset)
 	}
-	fmt.Fprintf(&f.out, "trailer\n<</Size %d/Root %v/Info %v/ID[<%X><%X>]>>\nstartxref\n%d\n%%%%EOF\n", len(f.offsets)+1, catalog, info, id[:16], id[:16], start)
+	fmt.Fprintf(&f.out, "trailer\n<</Size %d/Root %v/Info %v/ID[<%X><%X>]>>\nstartxref\n%d\n%%%%EOF\n",
+		len(f.offsets)+1, catalog, info, id[:16], id[:16], start)
 	return nil
 }
 

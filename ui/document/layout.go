@@ -98,7 +98,8 @@ func (l *layout) block(b Block) {
 		l.wide(row{}, 0, l.text(string(b), style{regular, bodySize, ink}))
 	case Notice:
 		accent, background := b.Tone.colours()
-		l.wide(row{padding: 7, background: background, bar: accent}, 12, l.text(b.Title, style{bold, 10.5, accent}), l.text(b.Text, style{regular, bodySize, ink}))
+		l.wide(row{padding: 7, background: background, bar: accent}, 12,
+			l.text(b.Title, style{bold, 10.5, accent}), l.text(b.Text, style{regular, bodySize, ink}))
 	case Facts:
 		l.facts(b)
 	case Table:

@@ -49,7 +49,8 @@ func (p *page) text(x, y float64, l line) {
 	p.printf("BT %.2f %.2f Td ", x, pageHeight-y-baseline*l.size)
 	for rest := l.glyphs; len(rest) > 0; {
 		first, n := rest[0], 1
-		for n < len(rest) && rest[n].face == first.face && rest[n].flagged == first.flagged && rest[n].dy == first.dy && (rest[n].text == "") == (first.text == "") {
+		for n < len(rest) && rest[n].face == first.face && rest[n].flagged == first.flagged &&
+			rest[n].dy == first.dy && (rest[n].text == "") == (first.text == "") {
 			n++
 		}
 		p.span(rest[:n], l.style)

@@ -46,7 +46,8 @@ func TestSample(t *testing.T) {
 		t.Errorf("%d pages and %d bytes, with %+v", len(pages), len(data), result)
 	}
 	for i, page := range pages {
-		for _, want := range []string{"Example Bank", "KYC report č. 7", "ses_01JABCDEFGH0123456789ABCDE", "Confidential", fmt.Sprintf("Page %d of %d", i+1, len(pages))} {
+		for _, want := range []string{"Example Bank", "KYC report č. 7", "ses_01JABCDEFGH0123456789ABCDE", "Confidential",
+			fmt.Sprintf("Page %d of %d", i+1, len(pages))} {
 			if !strings.Contains(page, want) {
 				t.Errorf("page %d lacks %q", i+1, want)
 			}
@@ -213,7 +214,8 @@ func letters(s string) []rune {
 
 // FuzzText checks that any text is rendered in any place, that it stays within its column, and that no character is lost.
 func FuzzText(f *testing.F) {
-	for _, seed := range append([]string{"", "\n", " ", strings.Repeat("W", 250), strings.Repeat("ب", 2100), ") Tj ET <</JS(x)>> \\", "\xff\x00\r\u2028\u2066\uFFFF",
+	for _, seed := range append([]string{"", "\n", " ", strings.Repeat("W", 250), strings.Repeat("ب", 2100),
+		") Tj ET <</JS(x)>> \\", "\xff\x00\r\u2028\u2066\uFFFF",
 		"</title></style><script>alert(1)</script>", "a" + strings.Repeat("\u0301", 100), "\u200D\u0301", "\u180F",
 		"مُحَمَّد لا الله (١٢) a", "👨‍👩‍👧 \uFE0F", "e\u0302\u0301 ﷽"}, names...) {
 		f.Add(seed, uint8(3))
@@ -246,9 +248,10 @@ func FuzzText(f *testing.F) {
 		}
 
 		value := Text{Value: text, Note: text, Tone: Warning, Code: columns%2 == 0}
-		d := &Document{Title: text, Subtitle: text, Issuer: text, Reference: text, Footer: text, Language: text, Sections: []Section{{Title: text, Blocks: []Block{
+		d := &Document{Title: text, Subtitle: text, Issuer: text, Reference: text, Footer: text, Language: text}
+		d.Sections = []Section{{Title: text, Blocks: []Block{
 			Heading(text), Paragraph(text), Notice{Bad, text, text}, Facts{{text, value}}, Pictures{{[]byte(text), text, text}}, Table{Empty: text}, nil,
-			Table{Columns: []Column{{Title: text}}, Rows: [][]Text{append(make([]Text, columns), value), nil}}, Paragraph("the end")}}}}
+			Table{Columns: []Column{{Title: text}}, Rows: [][]Text{append(make([]Text, columns), value), nil}}, Paragraph("the end")}}}
 		data, result := renderPDF(t, d, builtInFonts)
 		if pages := pageTexts(t, data); len(pages) != result.Pages || !strings.Contains(pages[len(pages)-1], "the end") {
 			t.Errorf("%d pages of %d, or the last lacks the end", len(pages), result.Pages)

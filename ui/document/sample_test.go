@@ -14,7 +14,8 @@ import (
 )
 
 // names are written in the scripts of the built-in fonts.
-var names = []string{"Nguyễn Thị Phượng", "Şükrü Çağlayan Łęcka", "Ελένη Παπαδοπούλου", "Љиљана Їжакевич Қасымова", "محمد عبد السلام", "علی‌رضا پژمان ٹھاکر", "שרה בת אברהם"}
+var names = []string{"Nguyễn Thị Phượng", "Şükrü Çağlayan Łęcka", "Ελένη Παπαδοπούλου", "Љиљана Їжакевич Қасымова",
+	"محمد عبد السلام", "علی‌رضا پژمان ٹھاکر", "שרה בת אברהם"}
 
 func pngFile(t testing.TB, width, height int) []byte {
 	img := image.NewNRGBA(image.Rect(0, 0, width, height))
@@ -58,7 +59,8 @@ func sample(t testing.TB) *Document {
 				{"Machine-readable zone", Code("P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<\nL898902C36UTO7408122F1204159ZE184226B<<<<<10")},
 				{"Face match", Text{Value: "0.62 ≥ 0.40 → match", Note: "False match rate of 1 in 1,000", Tone: Warning}},
 				{"With vowels", Plain("مُحَمَّد (أبو 25) and שָׂרָה")}, {"Typed", Plain("invoice\u202Efdp.exe <b>(x)</b>")}}}},
-			{Title: "Pictures", Blocks: []Block{Pictures{{pngFile(t, 1500, 950), "Document", ""}, {portrait, "Selfie", "Taken at the branch"}, {nil, "Back", "Erased"}}}},
+			{Title: "Pictures", Blocks: []Block{Pictures{
+				{pngFile(t, 1500, 950), "Document", ""}, {portrait, "Selfie", "Taken at the branch"}, {nil, "Back", "Erased"}}}},
 			{Title: "Notes", Blocks: []Block{Paragraph(strings.Repeat("The customer came to the branch with the original. ", 8) + strings.Repeat("W", 250)),
 				Paragraph(strings.Repeat("حضر العميل إلى الفرع ومعه جواز السفر رقم AB123 الأصلي. ", 5)), Table{}}},
 			{Title: "Audit trail", Blocks: []Block{events(30)}},
