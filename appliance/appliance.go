@@ -92,6 +92,8 @@ type Config struct {
 	Demo bool
 	// FontsDir is a folder with fonts for the scripts that the built-in fonts of PDF reports lack.
 	FontsDir string
+	// SBOM lists the program's components in CycloneDX format, for the evidence of an audit. It may be empty.
+	SBOM []byte
 	// BackupEvery is the interval at which new log entries are backed up. The default is 10 s.
 	BackupEvery time.Duration
 	// Renewals is the key rotation schedule.

@@ -123,7 +123,9 @@ func TestBackupOfTheRelease(t *testing.T) {
 	})
 	t.Run("the restored node continues it", func(t *testing.T) {
 		b := unpackReleasedBackup(t)
-		b.continues(t, b.start(t, b.restore(t, offline.RestoreOptions{ClusterIsGone: true}).Data))
+		n := b.start(t, b.restore(t, offline.RestoreOptions{ClusterIsGone: true}).Data)
+		b.continues(t, n)
+		b.reports(t, n)
 	})
 	t.Run("the upgraded node continues it", func(t *testing.T) {
 		b := unpackReleasedBackup(t)

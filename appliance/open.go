@@ -422,7 +422,8 @@ func (n *Node) openAPI() error {
 				n.kyc.Subjects.Directory.Drop()
 				n.jobs.Pause() // a gallery may have finished loading meanwhile
 			}}),
-		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: 4 * n.engine.Workers(),
+		Reporting: n.newReports(),
+		Proposer:  n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: 4 * n.engine.Workers(),
 	}})
 	if err != nil {
 		return err

@@ -23,10 +23,11 @@ type Case struct {
 	Voted                 bool // the first vote was the user's
 	FirstOfTwo            bool // the user's vote would be the first of two
 	MayNote               bool
-	Assignees             []Option   // empty if the user cannot assign the case
-	MayBlock, Blocking    bool       // the user may add the face to the blocklist, and has chosen to
-	Purposes              []Option   // set if the evidence of a decided case is shown once a purpose is chosen
-	Pairs                 []FacePair // at most three
+	Assignees             []Option       // empty if the user cannot assign the case
+	MayBlock, Blocking    bool           // the user may add the face to the blocklist, and has chosen to
+	Purposes              []Option       // set if the evidence of a decided case is shown once a purpose is chosen
+	Report                *KYCReportForm // set once that purpose is chosen
+	Pairs                 []FacePair     // at most three
 	Pictures              []Picture
 	Earlier               []Picture   // pictures that were replaced
 	Before                []*Decision // the rules' decisions on those pictures

@@ -58,6 +58,7 @@ type Customer struct {
 	Since     time.Time
 	Relation  string // relationship reported by the bank, if any
 	Linked    []string
+	Report    *KYCReportForm // nil until a purpose is chosen
 
 	Identity      []Pair
 	Source        string // the session that the identity is from

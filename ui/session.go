@@ -16,12 +16,16 @@ type Session struct {
 	Pictures          []Picture
 	Fields            []Field
 	Applicant         Applicant
+	Report            *KYCReportForm // nil until a purpose is chosen
 
 	Monitoring bool // it is a monitoring record
 	Screening  ScreeningHistory
 }
 
 func (*Session) template() string { return "session" }
+
+// KYCReportForm downloads the KYC report of a session or a customer.
+type KYCReportForm struct{ Action, Purpose string }
 
 // Decision is the outcome of a verification and its reasons.
 type Decision struct {

@@ -562,6 +562,27 @@ func (e RelationshipState) Valid() bool {
 	}
 }
 
+// Defines values for ReportFileFormat.
+const (
+	ReportFileFormatHtml ReportFileFormat = "html"
+	ReportFileFormatJson ReportFileFormat = "json"
+	ReportFileFormatPdf  ReportFileFormat = "pdf"
+)
+
+// Valid indicates whether the value is a known member of the ReportFileFormat enum.
+func (e ReportFileFormat) Valid() bool {
+	switch e {
+	case ReportFileFormatHtml:
+		return true
+	case ReportFileFormatJson:
+		return true
+	case ReportFileFormatPdf:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for RetakeReason.
 const (
 	RetakeReasonDocumentBlurred    RetakeReason = "document.blurred"
@@ -2267,6 +2288,34 @@ type Keys struct {
 	Step *string `json:"step,omitempty"`
 }
 
+// KycReport defines model for KycReport.
+type KycReport struct {
+	AuditLog  []ReportPart `json:"audit_log"`
+	CreatedAt time.Time    `json:"created_at"`
+
+	// CreatedBy A part of a report (docs/kyc-report.md)
+	CreatedBy ReportPart `json:"created_by"`
+
+	// Customer A part of a report (docs/kyc-report.md)
+	Customer ReportPart `json:"customer"`
+
+	// Format `gatehouse/kyc-report/1`
+	Format           string       `json:"format"`
+	GatehouseVersion string       `json:"gatehouse_version"`
+	Holds            []ReportPart `json:"holds"`
+	Organisation     string       `json:"organisation"`
+	Purpose          *string      `json:"purpose,omitempty"`
+
+	// Screening A part of a report (docs/kyc-report.md)
+	Screening ReportPart `json:"screening"`
+
+	// Session The session that was asked for; absent in the report of a customer
+	Session  *string      `json:"session,omitempty"`
+	Sessions []ReportPart `json:"sessions"`
+	Tenant   string       `json:"tenant"`
+	Test     *bool        `json:"test,omitempty"`
+}
+
 // ListChange defines model for ListChange.
 type ListChange struct {
 	Change ListChangeKind `json:"change"`
@@ -3085,6 +3134,12 @@ type RelationshipRequest struct {
 // RelationshipState defines model for RelationshipState.
 type RelationshipState string
 
+// ReportFileFormat defines model for ReportFileFormat.
+type ReportFileFormat string
+
+// ReportPart A part of a report (docs/kyc-report.md)
+type ReportPart map[string]interface{}
+
 // RescreeningControl defines model for RescreeningControl.
 type RescreeningControl struct {
 	// Action start or pause; start also continues after a pause
@@ -3494,6 +3549,41 @@ type SearchList string
 
 // SearchOutcome defines model for SearchOutcome.
 type SearchOutcome string
+
+// SecurityReport defines model for SecurityReport.
+type SecurityReport struct {
+	// Accounts A part of a report (docs/kyc-report.md)
+	Accounts ReportPart   `json:"accounts"`
+	AuditLog []ReportPart `json:"audit_log"`
+
+	// Backups A part of a report (docs/kyc-report.md)
+	Backups *ReportPart `json:"backups,omitempty"`
+
+	// Controls A part of a report (docs/kyc-report.md)
+	Controls  ReportPart `json:"controls"`
+	CreatedAt time.Time  `json:"created_at"`
+
+	// CreatedBy A part of a report (docs/kyc-report.md)
+	CreatedBy ReportPart `json:"created_by"`
+
+	// Format `gatehouse/iso27001-evidence/1`
+	Format           string       `json:"format"`
+	GatehouseVersion string       `json:"gatehouse_version"`
+	Keys             []ReportPart `json:"keys"`
+	Organisation     string       `json:"organisation"`
+
+	// Platform The tenant operates the cluster
+	Platform bool    `json:"platform"`
+	Purpose  *string `json:"purpose,omitempty"`
+
+	// Sbom A part of a report (docs/kyc-report.md)
+	Sbom *ReportPart `json:"sbom,omitempty"`
+
+	// Settings A part of a report (docs/kyc-report.md)
+	Settings ReportPart `json:"settings"`
+	Tenant   string     `json:"tenant"`
+	Test     *bool      `json:"test,omitempty"`
+}
 
 // Session defines model for Session.
 type Session struct {
@@ -4251,6 +4341,9 @@ type LogQuery = Log
 // PurposeHeader defines model for PurposeHeader.
 type PurposeHeader = Purpose
 
+// ReportFileFormatQuery defines model for ReportFileFormatQuery.
+type ReportFileFormatQuery = ReportFileFormat
+
 // SessionID defines model for SessionID.
 type SessionID = string
 
@@ -4604,6 +4697,12 @@ type WithdrawModelsParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// GetSecurityReportParams defines parameters for GetSecurityReport.
+type GetSecurityReportParams struct {
+	// Format The file's format (default: `json`)
+	Format *ReportFileFormatQuery `form:"format,omitempty" json:"format,omitempty"`
+}
+
 // GetStatisticsParams defines parameters for GetStatistics.
 type GetStatisticsParams struct {
 	// From First day, as YYYY-MM-DD. Default: 29 days before the last
@@ -4752,6 +4851,15 @@ type PutEvidenceParams struct {
 	Digest *string `json:"Digest,omitempty"`
 }
 
+// GetSessionReportParams defines parameters for GetSessionReport.
+type GetSessionReportParams struct {
+	// Format The file's format (default: `json`)
+	Format *ReportFileFormatQuery `form:"format,omitempty" json:"format,omitempty"`
+
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
 // GetResultParams defines parameters for GetResult.
 type GetResultParams struct {
 	// Purpose Why the personal data is needed; recorded in the audit log
@@ -4818,6 +4926,15 @@ type GetSubjectParams struct {
 
 // ExportSubjectParams defines parameters for ExportSubject.
 type ExportSubjectParams struct {
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// GetSubjectReportParams defines parameters for GetSubjectReport.
+type GetSubjectReportParams struct {
+	// Format The file's format (default: `json`)
+	Format *ReportFileFormatQuery `form:"format,omitempty" json:"format,omitempty"`
+
 	// Purpose Why the personal data is needed; recorded in the audit log
 	Purpose PurposeHeader `json:"Purpose"`
 }

@@ -2088,6 +2088,34 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/report:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    get:
+      operationId: getSessionReport
+      x-roles: [reviewer, compliance]
+      x-audit: access.report
+      tags: [reports]
+      summary: The KYC report of a session
+      description: |
+        Pictures, extracted data, consent, checks, screening, decisions with their authors, legal
+        holds, and the place in the audit log. An undecided session is reported as it stands.
+      parameters: [{$ref: "#/components/parameters/PurposeHeader"}, {$ref: "#/components/parameters/ReportFileFormatQuery"}]
+      responses:
+        "200":
+          description: The report, as an attachment
+          headers:
+            Gatehouse-Missing-Glyphs: {schema: {type: string}, description: "Up to 100 characters for which the PDF has no glyph, such as `U+0E01, U+0E02`; absent if there is none"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/KycReport"}}
+            application/pdf: {schema: {type: string, format: binary}}
+            text/html: {schema: {type: string}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/result:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -2371,6 +2399,34 @@ paths:
       parameters: [{$ref: "#/components/parameters/PurposeHeader"}]
       responses:
         "200": {description: The history, content: {application/json: {schema: {$ref: "#/components/schemas/ScreeningHistory"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/report:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    get:
+      operationId: getSubjectReport
+      x-roles: [reviewer, compliance]
+      x-audit: access.report
+      tags: [reports]
+      summary: The KYC report of a customer
+      description: |
+        All sessions of the person, with the pictures of the newest 20. It shows suspicions and
+        screening alerts, so it is not for the person.
+      parameters: [{$ref: "#/components/parameters/PurposeHeader"}, {$ref: "#/components/parameters/ReportFileFormatQuery"}]
+      responses:
+        "200":
+          description: The report, as an attachment
+          headers:
+            Gatehouse-Missing-Glyphs: {schema: {type: string}, description: "Up to 100 characters for which the PDF has no glyph, such as `U+0E01, U+0E02`; absent if there is none"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/KycReport"}}
+            application/pdf: {schema: {type: string, format: binary}}
+            text/html: {schema: {type: string}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -3482,6 +3538,33 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/reports/iso27001:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getSecurityReport
+      x-roles: [auditor, compliance, tenant_admin, platform_admin]
+      x-audit: access.report
+      tags: [reports]
+      summary: The evidence for an ISO 27001 audit
+      description: |
+        Your tenant's settings, accounts and roles, key ages and the SBOM, with the Annex A controls
+        that each supports. The tenant that operates the cluster also gets the node's settings,
+        the cluster's keys, and backups with their drills. It has no secrets and no customer data.
+      parameters: [{$ref: "#/components/parameters/ReportFileFormatQuery"}]
+      responses:
+        "200":
+          description: The report, as an attachment
+          headers:
+            Gatehouse-Missing-Glyphs: {schema: {type: string}, description: "Up to 100 characters for which the PDF has no glyph, such as `U+0E01, U+0E02`; absent if there is none"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/SecurityReport"}}
+            application/pdf: {schema: {type: string, format: binary}}
+            text/html: {schema: {type: string}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/audit/checkpoint:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -3779,6 +3862,7 @@ components:
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
     PurposeHeader: {name: Purpose, in: header, required: true, description: Why the personal data is needed; recorded in the audit log, schema: {$ref: "#/components/schemas/Purpose"}}
+    ReportFileFormatQuery: {name: format, in: query, description: "The file's format (default: `json`)", schema: {$ref: "#/components/schemas/ReportFileFormat"}}
     WebhookID: {name: webhook, in: path, required: true, schema: {type: string, maxLength: 64}}
     TenantID: {name: tenant, in: path, required: true, schema: {type: string, maxLength: 64}}
     CaseID: {name: case, in: path, required: true, schema: {type: string, maxLength: 64}}
@@ -5964,6 +6048,46 @@ components:
         state: {$ref: "#/components/schemas/AuditKeyState"}
         created_at: {type: string, format: date-time}
     AuditKeyState: {type: string, enum: [active, overlap]}
+    ReportFileFormat: {type: string, enum: [json, pdf, html]}
+    ReportPart: {type: object, additionalProperties: true, description: "A part of a report (docs/kyc-report.md)"}
+    KycReport:
+      type: object
+      required: [format, created_at, created_by, tenant, organisation, gatehouse_version, customer, sessions, screening, holds, audit_log]
+      properties:
+        format: {type: string, description: "`gatehouse/kyc-report/1`"}
+        created_at: {type: string, format: date-time}
+        created_by: {$ref: "#/components/schemas/ReportPart"}
+        purpose: {type: string}
+        tenant: {type: string}
+        organisation: {type: string}
+        test: {type: boolean}
+        gatehouse_version: {type: string}
+        session: {type: string, description: The session that was asked for; absent in the report of a customer}
+        customer: {$ref: "#/components/schemas/ReportPart"}
+        sessions: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
+        screening: {$ref: "#/components/schemas/ReportPart"}
+        holds: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
+        audit_log: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
+    SecurityReport:
+      type: object
+      required: [format, created_at, created_by, tenant, organisation, gatehouse_version, controls, platform, settings, accounts, keys, audit_log]
+      properties:
+        format: {type: string, description: "`gatehouse/iso27001-evidence/1`"}
+        created_at: {type: string, format: date-time}
+        created_by: {$ref: "#/components/schemas/ReportPart"}
+        purpose: {type: string}
+        tenant: {type: string}
+        organisation: {type: string}
+        test: {type: boolean}
+        gatehouse_version: {type: string}
+        controls: {$ref: "#/components/schemas/ReportPart"}
+        platform: {type: boolean, description: The tenant operates the cluster}
+        settings: {$ref: "#/components/schemas/ReportPart"}
+        accounts: {$ref: "#/components/schemas/ReportPart"}
+        keys: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
+        backups: {$ref: "#/components/schemas/ReportPart"}
+        sbom: {$ref: "#/components/schemas/ReportPart"}
+        audit_log: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
     AuditEvent: {type: object, additionalProperties: true, description: "An event as it stands in the log (docs/spec/audit-bundle.md)"}
     DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it"}
     FaceData: {type: object, additionalProperties: true, description: What was measured on the face}

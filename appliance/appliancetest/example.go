@@ -120,7 +120,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body, headers = JSON(`{"text":"customer"}`), []string{"Purpose: support"}
 	case "screenName":
 		body = JSON(`{"name":"Utopia Trading"}`)
-	case "getEvidence", "getResult", "getSubject", "getScreeningHistory", "getBlocked", "getCase", "getHold", "exportSubject":
+	case "getEvidence", "getResult", "getSubject", "getScreeningHistory", "getBlocked", "getCase", "getHold", "exportSubject",
+		"getSessionReport", "getSubjectReport":
 		headers = []string{"Purpose: review"}
 	case "eraseSubject", "removeBlocked":
 		path += "?reason=subject_request"

@@ -3,6 +3,7 @@ package main_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -65,6 +66,13 @@ func TestStuckDirectory(t *testing.T) {
 	for _, one := range does[api.Sessions](t, s, "staff", "session", "list").Sessions {
 		s.as(t, "staff", "session", "result", one.Id, "--purpose", "audit").code0(t)
 		s.as(t, "staff", "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
+		s.as(t, "staff", "report", "session", one.Id, "--purpose", "audit", "--out", in("kyc.html"), "--force").code0(t)
+	}
+	s.as(t, "auditor", "report", "iso27001", "--out", in("evidence.json")).code0(t)
+	for file, want := range map[string]string{"kyc.html": "False positive", "evidence.json": "pkg:pypi/onnxruntime"} {
+		if b, err := os.ReadFile(in(file)); !strings.Contains(string(b), want) {
+			t.Errorf("%s lacks %q: %v", file, want, err)
+		}
 	}
 	holds, users := does[api.Holds](t, s, "staff", "hold", "list").Holds, does[api.Users](t, s, "admin", "user", "list").Users
 	if len(holds) != 1 || len(users) != 1 || does[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {

@@ -228,7 +228,7 @@ var actionDescriptions = []actionDescription{
 	{action: AccessCase, text: "a case under review was read"},
 	{action: AccessEvidence, text: "evidence of a person was read"},
 	{action: AccessNames, text: "the names of customers were shown in a list", since: 5},
-	{action: AccessReport, text: "a report of a verification was read"},
+	{action: AccessReport, text: "a KYC report or the evidence for an audit was produced"},
 	{action: AccessResult, text: "the result of a verification was read"},
 	{action: AccessSubject, text: "the data stored about a person was read"},
 	{action: AccessTemplate, text: "a face template was read"},

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -134,13 +135,22 @@ func (s *Service) GetHold(ctx context.Context, c access.Caller, object string) (
 	if err != nil {
 		return nil, "", err
 	}
-	u, err := s.store.SubjectKey(c.Tenant, h.Subject)
+	reason, err := OpenReason(s.store, h)
 	if err != nil {
 		return nil, "", err
 	}
+	return h, reason, s.store.AuditAccess(ctx, c, h.Subject, proposal.Event(c, audit.AccessSubject, "hold", object))
+}
+
+// OpenReason decrypts the reason of a hold. It does not record the access in the audit log.
+func OpenReason(store *records.Store, h *command.Hold) (string, error) {
+	u, err := store.SubjectKey(h.Tenant, h.Subject)
+	if err != nil {
+		return "", err
+	}
 	b, err := u.Open(reasonPlace(h.Object, h.Subject), h.Reason)
 	if err != nil {
-		return nil, "", problem.New(problem.Damaged, "the reason of the hold cannot be read").WithCause(err)
+		return "", problem.New(problem.Damaged, "the reason of the hold cannot be read").WithCause(err)
 	}
-	return h, string(b), s.store.AuditAccess(ctx, c, h.Subject, proposal.Event(c, audit.AccessSubject, "hold", object))
+	return string(b), nil
 }

@@ -65,6 +65,7 @@ func (v *requestContext) addPastEvidence(p *ui.Case, s *session.Session, c *revi
 	if err := v.requireRecentAuth(); err != nil {
 		return err
 	}
+	p.Report = kycReportForm("/console/sessions/"+s.Id, purpose)
 	_, err = v.addEvidence(p, s, c)
 	return err
 }

@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/reporting"
 	"gatehouse/engine"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -50,6 +51,9 @@ type Config struct {
 	ScreenFile func(http.ResponseWriter, *http.Request, access.Caller) error
 	// ExportSubject responds with the archive of a person's data, as the API does.
 	ExportSubject func(w http.ResponseWriter, r *http.Request, c access.Caller, subject string) error
+	// Reporting produces reports, and SendReport responds with one, as the API does.
+	Reporting  *reporting.Service
+	SendReport func(http.ResponseWriter, *http.Request, func(context.Context) (*reporting.File, error)) error
 	// Stopping is done when the node begins to stop.
 	Stopping context.Context
 }

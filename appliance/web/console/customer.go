@@ -121,8 +121,10 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 	if u.Held {
 		p.Badges = append(p.Badges, ui.Status{Text: "Legal hold", Tone: "warn", Icon: "lock"})
 	}
-	finishTimeline(p)
-	return nil
+	p.Report = kycReportForm("/console/customers/"+p.ID, p.Purpose)
+	holds, err := v.Reporting.Holds(v.ctx(), v.who, p.ID)
+	finishTimeline(p, holds)
+	return err
 }
 
 func identitySource(u *subject.Profile) string {

@@ -105,6 +105,14 @@ func TestCustomerFile(t *testing.T) {
 	}
 	b.click("[action$=lift] button")
 	b.until(`document.querySelector("a[href*='/erase']")`)
+	if timeline := ask[string](b, `document.querySelector(".timeline").innerText`); !strings.Contains(timeline, "Legal hold lifted by Clara Meyer") ||
+		!strings.Contains(timeline, "Court order 17/26") {
+		t.Errorf("the timeline lacks the lifted hold: %s", timeline)
+	}
+	sent := ask[[]string](b, `(button => [button.form.getAttribute("action"), String(new URLSearchParams(new FormData(button.form, button)))])(
+		document.querySelector(".report-download [value=html]"))`)
+	fields, _ := url.ParseQuery(sent[1])
+	p.post(t, sent[0], fields).want(t, 200).has(t, name, "Court order 17/26", "Alert, not judged", "Clara Meyer")
 
 	file := p.post(t, at+"/export", url.Values{"purpose": {"subject_request"}}).want(t, 200).page
 	if z, err := zip.NewReader(strings.NewReader(file), int64(len(file))); err != nil || z.File[0].Name != "person.json" {

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/ops/reporting"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -45,7 +46,7 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 }
 
 // finishTimeline adds the screening history and the holds to the timeline, and puts the newest event first.
-func finishTimeline(p *ui.Customer) {
+func finishTimeline(p *ui.Customer, holds []reporting.Hold) {
 	for _, e := range p.Screening.Events {
 		status := ui.Status{Text: e.What, Tone: "warn", Icon: "shield"}
 		switch e.What {
@@ -60,8 +61,13 @@ func finishTimeline(p *ui.Customer) {
 		}
 		p.Timeline = append(p.Timeline, entry)
 	}
-	for _, h := range p.Holds {
-		p.Timeline = append(p.Timeline, ui.TimelineEntry{Status: ui.Status{Text: "Legal hold placed", Icon: "lock"}, At: h.Since, By: h.By, Note: h.Reason})
+	for _, h := range holds {
+		p.Timeline = append(p.Timeline, ui.TimelineEntry{Status: ui.Status{Text: "Legal hold placed", Icon: "lock"}, At: h.PlacedAt, By: h.PlacedBy.String(),
+			Note: h.Reason, Session: h.Session})
+		if h.End == reporting.HoldLifted || h.End == reporting.HoldExpired { // of a replaced hold, the next one tells
+			p.Timeline = append(p.Timeline, ui.TimelineEntry{Status: ui.Status{Text: "Legal hold " + h.End, Icon: "lock"}, At: h.EndedAt,
+				By: h.EndedBy.String(), Session: h.Session})
+		}
 	}
 	slices.SortStableFunc(p.Timeline, func(a, b ui.TimelineEntry) int { return a.At.Compare(b.At) })
 	slices.Reverse(p.Timeline)

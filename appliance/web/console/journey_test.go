@@ -86,7 +86,13 @@ func TestWithoutScript(t *testing.T) {
 		t.Errorf("the session does not say whose decision it shows: %s", page)
 	}
 	p.get(t, session+"/pictures/selfie?purpose=review", "Sec-Fetch-Dest: image").want(t, 200)
-	p.get(t, find(t, page, `(/console/customers/sub_[0-9a-z]+)`)+"?purpose=support").want(t, 200)
+	customer := p.get(t, find(t, page, `(/console/customers/sub_[0-9a-z]+)`)+"?purpose=support").want(t, 200).page
+	report := url.Values{"purpose": {"audit"}, "format": {"html"}}
+	for _, from := range []string{page, customer} {
+		p.post(t, find(t, from, `action="([^"]+/report)"`), report).want(t, 200).has(t, "KYC report", "seen at the counter", "data:image/jpeg")
+	}
+	p.post(t, session+"/report", url.Values{"format": {"html"}}).want(t, 400)
+	p.post(t, "/console/reports/iso27001", report).want(t, 200).has(t, "A.8.9")
 
 	t.Run("erase a customer with an open case", func(t *testing.T) {
 		who := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, cases[2]), nil).Text(t, "subject")
@@ -109,6 +115,7 @@ func TestWithoutScript(t *testing.T) {
 		p.node.Clock.Advance(12 * codeTime) // long enough to need step-up authentication
 		picture := session + "/pictures/selfie?purpose=support"
 		p.get(t, picture, "Sec-Fetch-Dest: image").want(t, 403)
+		p.post(t, session+"/report", report).want(t, 403)
 		asked := p.get(t, session+"?purpose=support").want(t, 403).page
 		const on = "/console/account/go-on"
 		f := url.Values{"next": {field(t, asked, on, "next")}, "confirm.code": {"000000"}}

@@ -81,6 +81,10 @@ func routeTable() []route {
 		get("openCustomer", "/console/customers/{subject}", rolesOf("getSubject"), audit.AccessSubject, 0, (*requestContext).showCustomer),
 		post("exportCustomer", "/console/customers/{subject}/export", rolesOf("exportSubject"), audit.SubjectExport, 0,
 			requireStepUp((*requestContext).exportCustomer)),
+		post("downloadSessionReport", "/console/sessions/{session}/report", rolesOf("getSessionReport"), audit.AccessReport, 0,
+			requireStepUp((*requestContext).downloadSessionReport)),
+		post("downloadCustomerReport", "/console/customers/{subject}/report", rolesOf("getSubjectReport"), audit.AccessReport, 0,
+			requireStepUp((*requestContext).downloadCustomerReport)),
 		get("openErasure", "/console/customers/{subject}/erase", rolesOf("eraseSubject"), audit.AccessSubject, 0, (*requestContext).showErasure),
 		get("downloadCertificate", "/console/customers/{subject}/certificate", rolesOf("getErasureCertificate"), "", 0, (*requestContext).downloadCertificate),
 		post("eraseCustomer", "/console/customers/{subject}/erase", rolesOf("eraseSubject"), audit.SubjectEraseRestrict,
@@ -144,6 +148,8 @@ func routeTable() []route {
 
 		get("openAudit", "/console/audit", rolesOf("listAuditEvents"), audit.AccessAudit, 0, (*requestContext).showAudit),
 		get("openProof", "/console/audit/proof/{seq}", rolesOf("getAuditProof"), audit.AccessAudit, 0, (*requestContext).downloadProof),
+		post("downloadSecurityReport", "/console/reports/iso27001", rolesOf("getSecurityReport"), audit.AccessReport, 0,
+			requireStepUp((*requestContext).downloadSecurityReport)),
 		post("exportLog", "/console/audit/export", rolesOf("exportAudit"), audit.AuditExport, 0, requireStepUp((*requestContext).exportAudit)),
 	}
 }

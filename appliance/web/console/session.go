@@ -52,7 +52,7 @@ func (v *requestContext) showSession() error {
 	if err := v.requireRecentAuth(); err != nil {
 		return err
 	}
-	p.Pictures = pictureViews(s.Session, p.Purpose, 1)
+	p.Pictures, p.Report = pictureViews(s.Session, p.Purpose, 1), kycReportForm("/console/sessions/"+s.Id, p.Purpose)
 	history, err := v.Reviews.History(v.ctx(), v.who, s.Subject)
 	if err != nil {
 		return err

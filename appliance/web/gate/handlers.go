@@ -33,7 +33,7 @@ func New(c Config) (*Handlers, error) {
 		Services: c.Services, Engine: c.Engine, Admin: c.Admin, AuditLog: c.AuditLog, Members: c.Members, Staff: c.Staff,
 		State: c.Sources.State, Log: c.Log, Now: c.Now,
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
-		ScreenFile: server.ServeFileScreening, ExportSubject: server.SendSubjectExport,
+		ScreenFile: server.ServeFileScreening, ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
 	})
 	if err != nil {
 		return nil, err

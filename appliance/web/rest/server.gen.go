@@ -272,6 +272,9 @@ type ServerInterface interface {
 	// SetProvider Have an identity provider sign in the tenant's staff
 	// (PUT /v1/provider)
 	SetProvider(w http.ResponseWriter, r *http.Request)
+	// GetSecurityReport The evidence for an ISO 27001 audit
+	// (GET /v1/reports/iso27001)
+	GetSecurityReport(w http.ResponseWriter, r *http.Request, params GetSecurityReportParams)
 	// GetStatistics Figures of the tenant's verifications, by time and branch
 	// (GET /v1/reports/statistics)
 	GetStatistics(w http.ResponseWriter, r *http.Request, params GetStatisticsParams)
@@ -350,6 +353,9 @@ type ServerInterface interface {
 	// PutEvidence Upload a picture
 	// (PUT /v1/sessions/{session}/evidence/{slot})
 	PutEvidence(w http.ResponseWriter, r *http.Request, session SessionID, slot SlotName, params PutEvidenceParams)
+	// GetSessionReport The KYC report of a session
+	// (GET /v1/sessions/{session}/report)
+	GetSessionReport(w http.ResponseWriter, r *http.Request, session SessionID, params GetSessionReportParams)
 	// GetResult The data read from the document and measured on the face
 	// (GET /v1/sessions/{session}/result)
 	GetResult(w http.ResponseWriter, r *http.Request, session SessionID, params GetResultParams)
@@ -398,6 +404,9 @@ type ServerInterface interface {
 	// SetRelationship Say whether a person is your customer
 	// (PUT /v1/subjects/{subject}/relationship)
 	SetRelationship(w http.ResponseWriter, r *http.Request, subject SubjectID)
+	// GetSubjectReport The KYC report of a customer
+	// (GET /v1/subjects/{subject}/report)
+	GetSubjectReport(w http.ResponseWriter, r *http.Request, subject SubjectID, params GetSubjectReportParams)
 	// GetScreeningHistory A person's screening alerts and judgements
 	// (GET /v1/subjects/{subject}/screening)
 	GetScreeningHistory(w http.ResponseWriter, r *http.Request, subject SubjectID, params GetScreeningHistoryParams)
@@ -3447,6 +3456,39 @@ func (siw *ServerInterfaceWrapper) SetProvider(w http.ResponseWriter, r *http.Re
 	handler.ServeHTTP(w, r)
 }
 
+// GetSecurityReport operation middleware
+func (siw *ServerInterfaceWrapper) GetSecurityReport(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetSecurityReportParams
+
+	// ------------- Optional query parameter "format" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "format", r.URL.Query(), &params.Format, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "format"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "format", Err: err})
+		}
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetSecurityReport(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetStatistics operation middleware
 func (siw *ServerInterfaceWrapper) GetStatistics(w http.ResponseWriter, r *http.Request) {
 
@@ -4573,6 +4615,73 @@ func (siw *ServerInterfaceWrapper) PutEvidence(w http.ResponseWriter, r *http.Re
 	handler.ServeHTTP(w, r)
 }
 
+// GetSessionReport operation middleware
+func (siw *ServerInterfaceWrapper) GetSessionReport(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "session" -------------
+	var session SessionID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "session", r.PathValue("session"), &session, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "session", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetSessionReportParams
+
+	// ------------- Optional query parameter "format" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "format", r.URL.Query(), &params.Format, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "format"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "format", Err: err})
+		}
+		return
+	}
+
+	headers := r.Header
+
+	// ------------- Required header parameter "Purpose" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Purpose")]; found {
+		var Purpose PurposeHeader
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Purpose", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Purpose", valueList[0], &Purpose, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Purpose", Err: err})
+			return
+		}
+
+		params.Purpose = Purpose
+
+	} else {
+		err := fmt.Errorf("Header parameter Purpose is required, but not found")
+		siw.ErrorHandlerFunc(w, r, &RequiredHeaderError{ParamName: "Purpose", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetSessionReport(w, r, session, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetResult operation middleware
 func (siw *ServerInterfaceWrapper) GetResult(w http.ResponseWriter, r *http.Request) {
 
@@ -5219,6 +5328,73 @@ func (siw *ServerInterfaceWrapper) SetRelationship(w http.ResponseWriter, r *htt
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.SetRelationship(w, r, subject)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// GetSubjectReport operation middleware
+func (siw *ServerInterfaceWrapper) GetSubjectReport(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "subject" -------------
+	var subject SubjectID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "subject", r.PathValue("subject"), &subject, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "subject", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetSubjectReportParams
+
+	// ------------- Optional query parameter "format" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "format", r.URL.Query(), &params.Format, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "format"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "format", Err: err})
+		}
+		return
+	}
+
+	headers := r.Header
+
+	// ------------- Required header parameter "Purpose" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Purpose")]; found {
+		var Purpose PurposeHeader
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Purpose", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Purpose", valueList[0], &Purpose, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: true, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Purpose", Err: err})
+			return
+		}
+
+		params.Purpose = Purpose
+
+	} else {
+		err := fmt.Errorf("Header parameter Purpose is required, but not found")
+		siw.ErrorHandlerFunc(w, r, &RequiredHeaderError{ParamName: "Purpose", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetSubjectReport(w, r, subject, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -6215,6 +6391,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/provider", wrapper.RemoveProvider)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/provider", wrapper.GetProvider)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/provider", wrapper.SetProvider)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/iso27001", wrapper.GetSecurityReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/statistics", wrapper.GetStatistics)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/rescreening", wrapper.GetRescreening)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/rescreening", wrapper.ControlRescreening)
@@ -6241,6 +6418,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/events", wrapper.StreamSession)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/evidence/{slot}", wrapper.GetEvidence)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/sessions/{session}/evidence/{slot}", wrapper.PutEvidence)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/report", wrapper.GetSessionReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/result", wrapper.GetResult)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/submit", wrapper.SubmitSession)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/settings", wrapper.GetSettings)
@@ -6257,6 +6435,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/subjects/{subject}/export", wrapper.ExportSubject)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/subjects/{subject}/monitoring", wrapper.EndMonitoring)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/subjects/{subject}/relationship", wrapper.SetRelationship)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/subjects/{subject}/report", wrapper.GetSubjectReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/subjects/{subject}/screening", wrapper.GetScreeningHistory)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/support", wrapper.GetSupport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tariff", wrapper.GetTariff)

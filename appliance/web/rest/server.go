@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/reporting"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
 	"gatehouse/engine/picture"
@@ -67,6 +68,8 @@ type Config struct {
 	Log      *slog.Logger
 	Now      func() time.Time
 	Proposer *proposal.Proposer
+	// Reporting produces the KYC reports and the evidence for an audit.
+	Reporting *reporting.Service
 	// AcceptSpecimens is set if the node approves specimen documents in every tenant.
 	AcceptSpecimens bool
 	// Stopping is done when the node begins to stop. Waiting requests then return.

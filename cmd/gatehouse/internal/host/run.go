@@ -11,6 +11,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"syscall"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
+	"gatehouse"
 	"gatehouse/appliance"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/auditlog/forwarding"
@@ -280,6 +282,11 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	c.CUDA.Dir = filepath.Join(r.config.Data, "cuda")
 	if r.config.Engine, r.config.Builtin, err = c.NodeEngineConfig(); err != nil {
 		return err
+	}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		if r.config.SBOM, err = gatehouse.SBOM(info, c.Build.Version); err != nil {
+			return err
+		}
 	}
 	ended, lose := context.WithCancelCause(ctx) // cancelled when this process must end
 	defer lose(nil)

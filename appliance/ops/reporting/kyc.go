@@ -1,0 +1,181 @@
+package reporting
+
+import (
+	"time"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/engine"
+)
+
+const kycFormat = "gatehouse/kyc-report/1"
+
+// KYC is the report on one session, or on a customer with all their sessions.
+type KYC struct {
+	Head
+	// Session is the session that was asked for. It is empty in the report on a customer.
+	Session   string     `json:"session,omitempty"`
+	Customer  Customer   `json:"customer"`
+	Sessions  []*Session `json:"sessions"` // newest first
+	Screening Screening  `json:"screening"`
+	Holds     []Hold     `json:"holds"`
+	AuditLog  []Epoch    `json:"audit_log"`
+}
+
+// Customer identifies the person.
+type Customer struct {
+	Subject   string   `json:"subject"`
+	Linked    []string `json:"linked,omitempty"`
+	Reference string   `json:"subject_ref,omitempty"`
+	records.Identity
+	// Source is the session that Identity is from.
+	Source            string    `json:"identity_from,omitempty"`
+	CreatedAt         time.Time `json:"created_at"`
+	Relationship      string    `json:"relationship,omitempty"`
+	RelationshipSince time.Time `json:"relationship_since,omitzero"`
+}
+
+// Session is a verification or a monitoring record.
+type Session struct {
+	ID          string                       `json:"id"`
+	State       string                       `json:"state"`
+	Failure     string                       `json:"failure,omitempty"`
+	CreatedBy   Actor                        `json:"created_by,omitzero"`
+	CreatedAt   time.Time                    `json:"created_at"`
+	SubmittedAt time.Time                    `json:"submitted_at,omitzero"`
+	FinishedAt  time.Time                    `json:"finished_at,omitzero"`
+	Consent     *Consent                     `json:"consent,omitempty"`
+	Metadata    map[string]string            `json:"metadata,omitempty"`
+	Expected    measurement.ExpectedIdentity `json:"expected,omitzero"`
+	// Monitored is what the bank's file says. Only a monitoring record has it.
+	Monitored         *records.Customer `json:"monitored_customer,omitempty"`
+	MonitoringEndedAt time.Time         `json:"monitoring_ended_at,omitzero"`
+
+	Pictures []Picture `json:"pictures,omitempty"`
+	// PicturesDeleted means that their retention period has ended.
+	PicturesDeleted bool         `json:"pictures_deleted,omitempty"`
+	Document        *Document    `json:"document,omitempty"`
+	Corrections     []Correction `json:"corrections,omitempty"`
+
+	Decision *Decision `json:"decision,omitempty"`
+	// Earlier holds the decisions of the rules before a reviewer asked for other pictures, oldest first.
+	Earlier    []*Decision               `json:"earlier_decisions,omitempty"`
+	FaceSearch *measurement.SearchResult `json:"face_search,omitempty"`
+	Screening  *screening.Result         `json:"screening,omitempty"`
+	Case       *Case                     `json:"case,omitempty"`
+
+	// brief is set for the older sessions of a long report, which have no pictures and list no passed checks.
+	brief bool
+}
+
+// Consent is the person's consent to a verification.
+type Consent struct {
+	TextVersion string    `json:"text_version"`
+	GivenAt     time.Time `json:"given_at"`
+	Channel     string    `json:"channel"`
+}
+
+// Reasons why a picture is not in a report.
+const (
+	olderSession = "older_session"
+	unreadable   = "unreadable"
+)
+
+// Picture is a piece of evidence.
+type Picture struct {
+	ID       string    `json:"id"`
+	Slot     string    `json:"slot"`
+	AddedAt  time.Time `json:"added_at,omitzero"`
+	Replaced bool      `json:"replaced,omitempty"`
+	// StoredSHA256 is the hash of the encrypted file, which the audit log has too.
+	StoredSHA256 string `json:"stored_sha256"`
+	JPEG         []byte `json:"jpeg,omitempty"`
+	Omitted      string `json:"omitted,omitempty"`
+}
+
+// Document is what was read from an identity document.
+type Document struct {
+	Type   string          `json:"type"`
+	MRZ    []string        `json:"mrz,omitempty"`
+	Fields []wording.Field `json:"fields"`
+}
+
+// Correction is an identity that a reviewer has entered.
+type Correction struct {
+	records.Identity
+	By Actor     `json:"by"`
+	At time.Time `json:"at"`
+}
+
+// Decision is a decision of the rules.
+type Decision struct {
+	Outcome     string                `json:"outcome"`
+	Score       *float64              `json:"score,omitempty"`
+	Reasons     []records.Reason      `json:"reasons"`
+	Checks      []Check               `json:"checks"`
+	NotScreened string                `json:"not_screened,omitempty"`
+	Rules       string                `json:"rules"`
+	Settings    string                `json:"settings,omitempty"` // empty for the built-in ones
+	Models      []measurement.Model   `json:"models"`
+	Assurance   measurement.Assurance `json:"assurance"`
+}
+
+// Check is a signal with its name in words.
+type Check struct {
+	Label string `json:"label"`
+	engine.Signal
+}
+
+// Case is the manual review of a session.
+type Case struct {
+	ID    string `json:"id"`
+	State string `json:"state"`
+	Queue string `json:"queue"`
+	// DecidedWith is the customer's other case whose decision applies to this session. Steps includes its steps.
+	DecidedWith string   `json:"decided_with,omitempty"`
+	Reasons     []string `json:"reasons"`
+	// SecretVote means that the first of two votes is cast. It is not among the steps until the second one is.
+	SecretVote bool   `json:"secret_vote,omitempty"`
+	Steps      []Step `json:"steps"`
+}
+
+// stepNote is the action of a note without a decision.
+const stepNote = "note"
+
+// Step is something that a reviewer did in a case.
+type Step struct {
+	At        time.Time `json:"at"`
+	By        Actor     `json:"by,omitzero"`
+	Action    string    `json:"action"`
+	Outcome   string    `json:"outcome,omitempty"`
+	Reason    string    `json:"reason,omitempty"`
+	Text      string    `json:"text"`
+	Note      string    `json:"note,omitempty"`
+	Diligence string    `json:"due_diligence,omitempty"`
+}
+
+// Screening is the person's standing with the screening lists, across all sessions.
+type Screening struct {
+	KnownPEP bool `json:"known_pep"`
+	// Lists holds the versions that are active when the report is made. NotScreened says why they do not suffice.
+	Lists       []screening.Source `json:"active_lists"`
+	NotScreened string             `json:"not_screened,omitempty"`
+	History     []ScreeningEvent   `json:"history"` // oldest first
+}
+
+// ScreeningEvent is an alert or a judgement.
+type ScreeningEvent struct {
+	At        time.Time          `json:"at"`
+	Kind      string             `json:"kind"`
+	By        Actor              `json:"by,omitzero"`
+	Session   string             `json:"session,omitempty"`
+	List      string             `json:"list,omitempty"`
+	Version   string             `json:"version,omitempty"`
+	Entry     string             `json:"entry,omitempty"`
+	Name      string             `json:"name,omitempty"`
+	Category  screening.Category `json:"category,omitempty"`
+	Score     float64            `json:"score,omitempty"`
+	Rationale string             `json:"rationale,omitempty"`
+}

@@ -1,0 +1,280 @@
+package reporting
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/engine"
+	"gatehouse/store/state"
+	"gatehouse/ui/document"
+)
+
+func (x *Session) kind() string {
+	if x.Monitored != nil {
+		return "Monitoring record"
+	}
+	return "Verification"
+}
+
+// outcome says how a session stands, and who has decided it.
+func (x *Session) outcome() document.Notice {
+	n := document.Notice{Title: wording.Capitalise(wording.State(x.State)),
+		Tone: map[string]document.Tone{state.Approved: document.Good, state.Rejected: document.Bad, state.InReview: document.Warning}[x.State]}
+	switch votes := x.votes(); {
+	case x.State == state.InReview:
+		n.Text = "Not decided yet. Waiting for a review of: " + cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
+	case x.State == state.Erased:
+		n.Text = "The data of this session was deleted."
+	case x.State == state.Expired || x.State == state.Failed:
+		n.Text = "The session ended without a decision" + prefixed(": ", x.Failure) + "."
+	case n.Tone == "" && x.Monitored == nil:
+		n.Text = "Not decided yet. The report shows the session as it stands."
+	case len(votes) > 0:
+		n.Text = strings.Join(votes, "\n")
+	case x.Case != nil:
+		n.Text = "The case was closed without a review: the list entries of its alerts were removed or changed."
+	case x.Decision != nil:
+		n.Text = "Decided automatically by the rules" + prefixed(" on ", formatTime(x.FinishedAt)) + "."
+	}
+	if x.Monitored != nil {
+		n.Text = join("\n", "The customer is from a file of the bank. No identity was verified here.", n.Text)
+	}
+	if d := x.Decision; d != nil && d.NotScreened != "" {
+		n.Text += "\nAt the decision of the rules, the customer was not screened: " + d.NotScreened + "."
+	}
+	return n
+}
+
+func (c *Case) reasons() []string {
+	if c == nil {
+		return nil
+	}
+	return c.Reasons
+}
+
+// votes describes the votes that stand, as state.Votes selects them.
+func (x *Session) votes() (all []string) {
+	if x.Case == nil {
+		return nil
+	}
+	for _, s := range x.Case.Steps {
+		switch s.Action {
+		case state.StepDecide:
+			all = append(all, fmt.Sprintf("%s %s (%s).", s.By, s.Text, formatTime(s.At)))
+		case state.StepReopen, state.StepRetake, state.StepRevote:
+			all = nil
+		}
+	}
+	return all
+}
+
+// parts lays out a session. It leaves out the parts for which there is nothing to say.
+func (x *Session) parts() (all []document.Section) {
+	for _, p := range []document.Section{{Title: "Session and consent", Blocks: []document.Block{x.facts()}},
+		{Title: "Pictures", Blocks: x.pictureBlocks()}, {Title: "Identity data", Blocks: x.identityBlocks()},
+		{Title: "Decision of the rules", Blocks: x.decisionBlocks()}, {Title: "Manual review", Blocks: x.Case.blocks()},
+		{Title: "Screening", Blocks: screeningBlocks(x.Screening)}, {Title: "Checks", Blocks: x.checkBlocks()}} {
+		if len(p.Blocks) > 0 {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+func (x *Session) facts() document.Facts {
+	consent := "None recorded"
+	if c := x.Consent; c != nil {
+		consent = fmt.Sprintf("Given %s, channel %s, text version %s", formatTime(c.GivenAt), c.Channel, c.TextVersion)
+	}
+	all := facts(code("Session ID", x.ID), fact("Started", join(" by ", formatTime(x.CreatedAt), x.CreatedBy.String())),
+		fact("Submitted", formatTime(x.SubmittedAt)), fact("Finished", formatTime(x.FinishedAt)), fact("Monitoring ended", formatTime(x.MonitoringEndedAt)),
+		fact("Consent", consent), fact("Expected name", x.Expected.Name), fact("Expected date of birth", x.Expected.Birth))
+	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
+		all = append(all, fact("Metadata: "+key, x.Metadata[key]))
+	}
+	return all
+}
+
+func (x *Session) pictureBlocks() []document.Block {
+	if x.PicturesDeleted {
+		return []document.Block{document.Paragraph("The pictures were deleted at the end of their retention period.")}
+	}
+	if len(x.Pictures) == 0 || x.brief {
+		return nil
+	}
+	var all document.Pictures
+	for _, p := range x.Pictures {
+		one := document.Picture{Data: p.JPEG, Caption: wording.Slot(p.Slot), Note: formatTime(p.AddedAt)}
+		if p.Replaced {
+			one.Caption += " (replaced)"
+		}
+		if p.Omitted == unreadable {
+			one.Note = join(". ", "The stored picture cannot be read", one.Note)
+		}
+		all = append(all, one)
+	}
+	return []document.Block{all}
+}
+
+func (x *Session) identityBlocks() (blocks []document.Block) {
+	if m := x.Monitored; m != nil {
+		blocks = append(blocks, facts(fact("Type", words(m.Kind)), fact("Names", strings.Join(m.Names, "\n")), fact("Born", strings.Join(m.Births, "; ")),
+			fact("Nationality", strings.Join(m.Nationalities, ", ")), fact("Documents", strings.Join(m.Documents, "; ")),
+			fact("Also screened", strings.Join(m.Others, "\n"))))
+	}
+	if d := x.Document; d != nil {
+		t := table("No field could be read from the document.", "Field", "MRZ", "Printed", "Compared")
+		for _, f := range d.Fields {
+			row := plain(f.Label, f.MRZ, f.Printed, f.Comparison())
+			if f.Status == measurement.Conflicting {
+				row[3].Tone = document.Bad
+			}
+			t.Rows = append(t.Rows, row)
+		}
+		blocks = append(blocks, facts(fact("Document type", words(d.Type)), code("Machine-readable zone", strings.Join(d.MRZ, "\n"))), t)
+	}
+	if len(x.Corrections) > 0 {
+		t := table("", "Entered or corrected by", "Name", "Date of birth", "Document number")
+		for _, c := range x.Corrections {
+			t.Rows = append(t.Rows, append([]document.Text{{Value: c.By.String(), Note: formatTime(c.At)}}, plain(c.Name, c.Birth, c.Number)...))
+		}
+		blocks = append(blocks, t)
+	}
+	return blocks
+}
+
+func (x *Session) decisionBlocks() []document.Block {
+	d := x.Decision
+	if d == nil {
+		return nil
+	}
+	score, models := "", []string{}
+	if d.Score != nil {
+		score = fmt.Sprintf("%.0f of 100", *d.Score)
+	}
+	for _, m := range d.Models {
+		models = append(models, fmt.Sprintf("%.16s  %s", m.SHA256, m.Name))
+	}
+	all := facts(fact("Outcome", wording.Capitalise(wording.State(d.Outcome))), fact("Reasons", d.reasonsText()), fact("Score", score),
+		fact("Assurance", wording.Capitalise(d.Assurance.String())), code("Rules", d.Rules), fact("Settings", cmp.Or(d.Settings, "Built-in")),
+		code("Models (SHA-256)", strings.Join(models, "\n")))
+	for i, e := range x.Earlier {
+		all = append(all, fact(fmt.Sprintf("Attempt %d, before a retake", i+1), join("\n", wording.Capitalise(wording.State(e.Outcome)), e.reasonsText())))
+	}
+	return []document.Block{all}
+}
+
+func (d *Decision) reasonsText() string {
+	var all []string
+	for _, r := range d.Reasons {
+		all = append(all, fmt.Sprintf("%s (rule %s)", wording.Capitalise(wording.WithoutAdvice(r.Text)), r.Rule))
+	}
+	return strings.Join(all, "\n")
+}
+
+func (x *Session) checkBlocks() []document.Block {
+	if x.Decision == nil {
+		return nil
+	}
+	t, passed := table("", "Check", "Value", "Required", "Result"), 0
+	for _, c := range x.Decision.Checks {
+		result := document.Text{Value: "Not measured", Tone: document.Muted}
+		switch c.Status {
+		case engine.Passed:
+			if passed++; x.brief {
+				continue
+			}
+			result = document.Text{Value: "Passed", Tone: document.Good}
+		case engine.Failed:
+			result = document.Text{Value: "Failed", Tone: document.Bad}
+		}
+		value, required := wording.Measurement(&c.Signal)
+		t.Rows = append(t.Rows, []document.Text{{Value: c.Label, Note: c.Note}, document.Plain(value), document.Plain(required), result})
+	}
+	blocks := []document.Block{document.Paragraph(fmt.Sprintf("%d of %d checks passed.", passed, len(x.Decision.Checks)))}
+	if len(t.Rows) > 0 {
+		blocks = append(blocks, t)
+	}
+	if x.FaceSearch != nil {
+		blocks = append(blocks, faceSearchTable(x.FaceSearch))
+	}
+	return blocks
+}
+
+func faceSearchTable(found *measurement.SearchResult) document.Table {
+	t := table("", "Face search", "Faces compared", "Threshold", "Similar faces still on file")
+	add := func(name string, l *measurement.ListResult) {
+		var similar []string
+		for _, c := range l.Candidates {
+			similar = append(similar, fmt.Sprintf("%s (%.2f)", c.ID, c.Similarity))
+		}
+		t.Rows = append(t.Rows, plain(name, strconv.Itoa(l.Compared), fmt.Sprintf("%.2f", l.Threshold), cmp.Or(strings.Join(similar, "\n"), "None")))
+	}
+	add("Customers", &found.Subjects)
+	add("Blocklist", &found.Blocklist)
+	if found.Applicants != nil {
+		add("Recent applicants", found.Applicants)
+	}
+	return t
+}
+
+func (c *Case) blocks() []document.Block {
+	if c == nil {
+		return nil
+	}
+	blocks := []document.Block{facts(code("Case ID", c.ID), fact("Queue", words(c.Queue)),
+		fact("Reasons", strings.Join(review.ShortReasons(c.Reasons), "; ")), code("Decided together with", c.DecidedWith))}
+	if c.SecretVote {
+		blocks = append(blocks, document.Paragraph("The first of two reviewers has voted. That vote stays secret until the second one is cast."))
+	}
+	t := table("No step of a reviewer is on record.", "Who", "What and why", "Note")
+	for _, s := range c.Steps {
+		t.Rows = append(t.Rows, append([]document.Text{{Value: cmp.Or(s.By.Name, s.By.ID, "Gatehouse"), Note: formatTime(s.At)}},
+			plain(wording.Capitalise(s.Text), join("\n", s.Note, prefixed("Enhanced due diligence: ", s.Diligence)))...))
+	}
+	return append(blocks, t)
+}
+
+func screeningBlocks(r *screening.Result) (blocks []document.Block) {
+	if r == nil {
+		return nil
+	}
+	if r.Missing != "" {
+		blocks = append(blocks, document.Notice{Tone: document.Warning, Title: "Screening is incomplete", Text: wording.Sentence(r.Missing)})
+	}
+	if len(r.Names) > 0 {
+		blocks = append(blocks, facts(fact("Names screened", strings.Join(r.Names, "\n"))))
+	}
+	if len(r.Lists) > 0 {
+		blocks = append(blocks, listsTable(r.Lists))
+	}
+	t := table("No list entry was found.", "List entry found", "Score", "Status")
+	for _, h := range r.Hits {
+		status := hitStatus(&h)
+		status.Note = prefixed("Found by ongoing monitoring on ", formatDay(h.MonitoredAt))
+		t.Rows = append(t.Rows, []document.Text{entryText(h.Name, h.Category, h.List, h.Entry, h.Version), document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
+	}
+	return append(blocks, t)
+}
+
+func hitStatus(h *screening.Hit) document.Text {
+	switch {
+	case h.Accepted:
+		return document.Text{Value: "True match, accepted with enhanced due diligence", Tone: document.Warning}
+	case h.Judged == screening.Other:
+		return document.Text{Value: screening.DescribeEvent(state.RecordFalsePositive), Tone: document.Good}
+	case h.Judged != "":
+		return document.Text{Value: screening.DescribeEvent(state.RecordTrueMatch), Tone: document.Bad}
+	case h.Alert:
+		return document.Text{Value: "Alert, not judged", Tone: document.Warning}
+	}
+	return document.Text{Value: "Below the alert threshold", Tone: document.Muted}
+}

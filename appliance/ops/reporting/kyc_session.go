@@ -1,0 +1,172 @@
+package reporting
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/engine/document"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// session collects what is stored about a session, without the pixels of its pictures.
+func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Session, error) {
+	row, err := s.Store.Session(c.Tenant, of)
+	if err != nil {
+		return nil, err
+	}
+	x := &Session{ID: row.Id, State: row.State, Failure: row.Failure, CreatedBy: s.actor(c, row.CreatedBy), CreatedAt: timeFromNs(row.CreatedNs),
+		SubmittedAt: timeFromNs(row.SubmittedNs), FinishedAt: timeFromNs(row.FinishedNs), MonitoringEndedAt: timeFromNs(row.MonitoringEndedNs)}
+	if row.State == state.Erased {
+		return x, nil
+	}
+	u, err := s.Store.SubjectKey(c.Tenant, row.Subject)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.addInput(x, u, row); err != nil {
+		return nil, err
+	}
+	if err := s.addResult(x, u, row); err != nil {
+		return nil, err
+	}
+	if x.Screening, err = s.Store.Hits(ctx, s.Screening, row, u); err != nil {
+		return nil, err
+	}
+	return x, s.addCase(c, x)
+}
+
+// addInput adds what the bank has sent.
+func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (err error) {
+	if state.IsMonitoring(row) {
+		identities, err := s.Store.MonitoredIdentities(u, row.Tenant, row.Id)
+		if len(identities) > 0 {
+			x.Monitored = records.NewCustomer(identities)
+		}
+		return err
+	}
+	if c := row.Consent; c != nil {
+		x.Consent = &Consent{c.TextVersion, timeFromNs(c.GivenAtNs), c.Channel}
+	}
+	x.Pictures, x.PicturesDeleted = listPictures(row.Evidence, false), len(row.Evidence) == 0 && row.SubmittedNs != 0
+	if len(row.Metadata) > 0 {
+		if x.Metadata, err = records.OpenMetadata(u, row); err != nil {
+			return err
+		}
+	}
+	x.Expected, err = s.Store.ExpectedIdentity(row)
+	return err
+}
+
+func listPictures(evidence []*command.Evidence, replaced bool) (all []Picture) {
+	for _, e := range evidence {
+		all = append(all, Picture{ID: e.Id, Slot: e.Slot, AddedAt: timeFromNs(e.AddedNs), Replaced: replaced, StoredSHA256: e.Blob})
+	}
+	sortPictures(all)
+	return all
+}
+
+// addResult adds what the verification has read, measured and decided.
+func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) error {
+	result, err := s.loadResult(row)
+	if result == nil {
+		return err
+	}
+	d, err := records.OpenDecision(u, row, result)
+	if err != nil {
+		return err
+	}
+	x.Decision = newDecision(d)
+	var detail struct { // only the parts of records.Detail that every release has stored alike
+		Document *struct {
+			Type   string
+			MRZ    *struct{ Lines []string }
+			Fields map[string]document.Field
+		}
+		Likeness *measurement.SearchResult
+		Print    []measurement.PrintedField
+	}
+	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, &detail); err != nil {
+		return records.DamagedError(err, "the result of session "+row.Id)
+	}
+	if read := detail.Document; read != nil {
+		x.Document = &Document{Type: read.Type, Fields: nonNil(wording.CompareFields(read.Fields, detail.Print))}
+		if read.MRZ != nil {
+			x.Document.MRZ = read.MRZ.Lines
+		}
+	}
+	if x.FaceSearch = detail.Likeness; x.FaceSearch == nil {
+		return nil
+	}
+	return s.Store.DropRemovedCandidates(row.Tenant, x.FaceSearch)
+}
+
+func newDecision(d *records.Decision) *Decision {
+	out := &Decision{Outcome: d.Outcome, Score: d.Score, Reasons: nonNil(d.Reasons), Checks: []Check{}, NotScreened: d.NotScreened(), Rules: d.Rules,
+		Settings: d.Settings, Models: nonNil(d.Models), Assurance: d.Assurance}
+	for _, signal := range d.Signals {
+		out.Checks = append(out.Checks, Check{ruleset.Label(signal.Name), signal})
+	}
+	return out
+}
+
+// addCase adds the session's review, if it has had one.
+func (s *Service) addCase(c access.Caller, x *Session) error {
+	own, err := s.Reviews.CaseOf(c, state.CaseID(x.ID))
+	if errors.Is(err, problem.New(problem.NotFound, "")) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	x.Case = &Case{ID: own.ID, State: own.State, Queue: own.Desk, Reasons: nonNil(own.Reasons), SecretVote: own.Voted, Steps: s.steps(c, own)}
+	x.Pictures = append(x.Pictures, listPictures(own.Earlier, true)...)
+	for _, e := range own.Entered {
+		x.Corrections = append(x.Corrections, Correction{e.Identity, s.actor(c, e.By), e.At})
+	}
+	for _, d := range own.Before {
+		x.Earlier = append(x.Earlier, newDecision(d))
+	}
+	if deciding := state.DecidingCaseID(own.Case); deciding != own.ID {
+		other, err := s.Reviews.CaseOf(c, deciding)
+		if err != nil {
+			return err
+		}
+		x.Case.DecidedWith, x.Case.SecretVote = deciding, other.Voted
+		theirs := s.steps(c, other)
+		x.Case.Steps = append(slices.DeleteFunc(x.Case.Steps, func(one Step) bool { // a settled case has a copy of the votes, without their notes
+			return slices.ContainsFunc(theirs, func(o Step) bool { return o.At.Equal(one.At) && o.By == one.By && o.Action == one.Action })
+		}), theirs...)
+	}
+	slices.SortStableFunc(x.Case.Steps, func(a, b Step) int { return a.At.Compare(b.At) })
+	return nil
+}
+
+func (s *Service) steps(c access.Caller, of *review.Case) []Step {
+	all := []Step{}
+	for i, one := range of.Steps {
+		all = append(all, Step{At: timeFromNs(one.AtNs), By: s.actor(c, one.By.GetId()), Action: one.Action, Outcome: one.Outcome, Reason: one.Reason,
+			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: of.Notes[i], Diligence: of.Diligence[i]})
+	}
+	for _, one := range of.Remarks {
+		all = append(all, Step{At: one.At, By: s.actor(c, one.By), Action: stepNote, Text: "added a note", Note: one.Text})
+	}
+	return all
+}
+
+// nonNil makes an empty list [] in JSON, instead of null.
+func nonNil[T any](all []T) []T {
+	if all == nil {
+		return []T{}
+	}
+	return all
+}

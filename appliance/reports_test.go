@@ -1,0 +1,29 @@
+package appliance_test
+
+import (
+	"slices"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/ops/reporting"
+	"gatehouse/store/audit"
+)
+
+// reports checks that a node restored from the backup of 0.3.0 finds a person's events in the closed epoch, and
+// has the restore among the evidence.
+func (b *releasedBackup) reports(t *testing.T, n *appliancetest.Node) {
+	t.Helper()
+	officer := n.As(n.As(b.Admin).Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["compliance"]}`)).Want(t, 201).Text(t, "key"))
+	officer.Do(t, "GET", "/v1/subjects/"+b.People["erased"].Subject+"/report", nil, "Purpose: audit").Want(t, 410)
+	var r reporting.KYC
+	a := officer.Do(t, "GET", "/v1/subjects/"+b.People["held"].Subject+"/report", nil, "Purpose: audit").Want(t, 200)
+	if a.JSON(t, &r); len(r.AuditLog) != 2 || r.AuditLog[0].Origin == r.AuditLog[1].Origin || len(r.Holds) != 1 || r.Holds[0].Reason == "" {
+		t.Errorf("%s", a.Body)
+	}
+	var evidence reporting.ISO
+	a = officer.Do(t, "GET", "/v1/reports/iso27001", nil).Want(t, 200)
+	if a.JSON(t, &evidence); len(evidence.Backups.Enabled) != 1 ||
+		!slices.ContainsFunc(evidence.Backups.Drills, func(d reporting.Drill) bool { return d.Action == string(audit.BackupRestore) }) {
+		t.Errorf("%s", a.Body)
+	}
+}

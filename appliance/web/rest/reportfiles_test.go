@@ -1,0 +1,100 @@
+package rest_test
+
+import (
+	"bytes"
+	"fmt"
+	"image/jpeg"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/ops/reporting"
+	"gatehouse/store/audit"
+)
+
+// A real verification gives a report whose events and checkpoint are those of the audit log.
+func TestKYCReport(t *testing.T) {
+	home := shared.Node(t).Tenant(t)
+	officer, auditor := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
+	activateWatchList(t, officer, "w-1,person,Emeka Zoltowska")
+	session := doubtful(t, home, 1)[0]
+	path := "/v1/sessions/" + session + "/report"
+	of := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "case")
+	step(t, officer, of, "notes", map[string]string{"note": "\U00013000 is in no built-in font"}).Want(t, 200)
+	home.Key(t, access.Operator).Do(t, "GET", path, nil, "Purpose: audit").Want(t, 403)
+	officer.Do(t, "GET", path, nil).Want(t, 400)
+	officer.Do(t, "GET", path+"?format=docx", nil, "Purpose: audit").Refused(t, "bad-value")
+
+	var r reporting.KYC
+	officer.Do(t, "GET", path, nil, "Purpose: audit").Want(t, 200).JSON(t, &r)
+	x, log := r.Sessions[0], r.AuditLog[0]
+	if _, err := jpeg.Decode(bytes.NewReader(x.Pictures[0].JPEG)); err != nil || len(x.Pictures) != 2 || x.Consent == nil || len(x.Document.MRZ) != 2 ||
+		len(x.Decision.Models) == 0 || x.Screening.Lists[0].Version != r.Screening.Lists[0].Version || len(x.FaceSearch.Subjects.Candidates) != 1 {
+		t.Errorf("%v: %+v", err, x)
+	}
+	var want, got []int64
+	for _, l := range home.Leaves(t) {
+		if (l.Object["id"] == session || l.Data["session"] == session) && (l.Action == "access.report" || !strings.HasPrefix(l.Action, "access.")) {
+			want = append(want, l.Seq)
+		}
+	}
+	for _, e := range log.Events {
+		if e.Session == session {
+			got = append(got, e.Seq)
+		}
+	}
+	checkpoint, err := audit.ParseCheckpoint([]byte(log.Checkpoint))
+	if err != nil || !slices.Equal(got, want) || checkpoint.Size <= got[len(got)-1] {
+		t.Fatalf("events %v, want %v, under %s: %v", got, want, log.Checkpoint, err)
+	}
+	if bundle := (part{"to": log.Size}).export(t, auditor); !bytes.Contains(bundle, []byte(checkpoint.Text())) {
+		t.Errorf("an export up to %d lacks the report's checkpoint", log.Size)
+	}
+
+	a := officer.Do(t, "GET", "/v1/subjects/"+r.Customer.Subject+"/report?format=pdf", nil, "Purpose: legal").Want(t, 200)
+	if !bytes.HasPrefix(a.Body, []byte("%PDF")) || a.Header.Get("Gatehouse-Missing-Glyphs") != "U+13000" {
+		t.Errorf("%.8q with %v", a.Body, a.Header)
+	}
+}
+
+func TestKYCReportOfAMonitoredName(t *testing.T) {
+	officer := shared.Node(t).Tenant(t).Key(t, access.Compliance)
+	page := officer.Do(t, "GET", "/v1/subjects/"+officer.Monitored(t)+"/report?format=html", nil, "Purpose: audit").Want(t, 200).Body
+	if !bytes.Contains(page, []byte("No identity was verified here")) || bytes.Contains(page, []byte("retention period")) {
+		t.Errorf("%s", page)
+	}
+}
+
+// The evidence has the caller's tenant alone, and no secret.
+func TestSecurityReport(t *testing.T) {
+	n := shared.Node(t)
+	other := n.Tenant(t)
+	other.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201)
+	other.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{
+		"document": `{format: 1, minimum_age: 21, webhooks: [{url: "https://localhost/hook/token-4711"}]}`})).Want(t, 200)
+	for of, not := range map[*appliancetest.Tenant]*appliancetest.Tenant{n.Home: other, other: n.Home} {
+		auditor, platform := of.Key(t, access.Auditor), of == n.Home
+		var r reporting.ISO
+		a := auditor.Do(t, "GET", "/v1/reports/iso27001", nil).Want(t, 200)
+		a.JSON(t, &r)
+		if r.Platform != platform || (r.Backups != nil) != platform || (len(r.Settings.Node) > 0) != platform || (len(r.Keys) > 1) != platform ||
+			len(r.Controls["accounts"]) == 0 || r.AuditLog[0].Events[0].Action != audit.AccessReport ||
+			!slices.ContainsFunc(r.Accounts.Clients, func(c reporting.Account) bool { return c.ID == auditor.ID && fmt.Sprint(c.Roles) == "[auditor]" }) {
+			t.Errorf("%s", a.Body)
+		}
+		if !platform && (len(r.Accounts.Users) != 1 || r.Settings.Tenant["minimum_age"] != "21" || r.Settings.Tenant["four_eyes.cooling_off_hours"] != "24") {
+			t.Errorf("%s", a.Body)
+		}
+		page := auditor.Do(t, "GET", "/v1/reports/iso27001?format=html", nil).Want(t, 200).Body
+		for _, secret := range []string{not.ID, not.Admin.ID, auditor.Key, "token-4711"} {
+			if bytes.Contains(append(page, a.Body...), []byte(secret)) {
+				t.Errorf("the evidence has %s", secret)
+			}
+		}
+		if !bytes.Contains(page, []byte("A.8.24")) || !bytes.Contains(page, []byte("not a statement of compliance")) {
+			t.Errorf("%s", page)
+		}
+	}
+}

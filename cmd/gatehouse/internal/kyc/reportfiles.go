@@ -1,0 +1,138 @@
+package kyc
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+const reportFileManual = `
+The file is PDF, HTML or JSON, by --format or else by the extension of --out. Only this
+user can read it (mode 0600), and it is written completely or not at all. The node logs
+the report before it sends the first byte. If a PDF lacks the glyph of a character, the
+command warns and still succeeds.`
+
+// ReportFileCommands returns the commands that download a report for a regulator or an auditor.
+func ReportFileCommands() []cli.Command {
+	return []cli.Command{
+		{
+			Name: "report session", Args: "SESSION --purpose WHY --out FILE", Online: true, Summary: "write the KYC report of a session",
+			Manual: `
+The report has the pictures, the data read and corrected, the consent, the checks, the
+screening, who decided what and why, legal holds, and its place in the audit log. It
+shows suspicions, so it needs the role reviewer or compliance and is not for the customer.
+` + reportFileManual + `
+
+Example:
+  gatehouse report session ses_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose audit --out kyc.pdf`,
+			Flags: kycReportFlags("SESSION", (*client.Client).SessionReport),
+		},
+		{
+			Name: "report subject", Args: "SUBJECT --purpose WHY --out FILE", Online: true, Summary: "write the KYC report of a customer",
+			Manual: `
+The report covers all sessions of a person, as 'gatehouse report session' covers one.
+It has the pictures of the newest 20. For a subject access request, use
+'gatehouse subject export' instead.
+` + reportFileManual + `
+
+Example:
+  gatehouse report subject sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose legal --out kyc.pdf`,
+			Flags: kycReportFlags("SUBJECT", (*client.Client).SubjectReport),
+		},
+		{
+			Name: "report iso27001", Args: "--out FILE", Online: true, Summary: "write the evidence for an ISO 27001 audit",
+			Manual: `
+The report has your tenant's settings, accounts and roles, key ages, backup drills and the
+SBOM, each with the Annex A controls that it supports. It has no secrets and no customer
+data, and does not claim compliance.
+` + reportFileManual + `
+
+Example:
+  gatehouse report iso27001 --out evidence.pdf`,
+			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				out := defineReportOutput(fs)
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					if err := cli.CheckArgs(args); err != nil {
+						return err
+					}
+					return out.save(c, func(n *client.Client, f api.ReportFileFormat, w io.Writer) (*client.ReportFile, error) {
+						return n.SecurityReport(ctx, f, w)
+					})
+				}
+			},
+		},
+	}
+}
+
+// kycReportMethod is the client's method that downloads a kind of KYC report.
+type kycReportMethod func(*client.Client, context.Context, string, api.Purpose, api.ReportFileFormat, io.Writer) (*client.ReportFile, error)
+
+func kycReportFlags(arg string, download kycReportMethod) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+	return func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+		purpose, out := cli.DefinePurpose(fs), defineReportOutput(fs)
+		return func(ctx context.Context, c *cli.Call, args []string) error {
+			if err := cmp.Or(cli.CheckArgs(args, arg), cli.CheckPurpose(*purpose)); err != nil {
+				return err
+			}
+			return out.save(c, func(n *client.Client, f api.ReportFileFormat, w io.Writer) (*client.ReportFile, error) {
+				return download(n, ctx, args[0], api.Purpose(*purpose), f, w)
+			})
+		}
+	}
+}
+
+// reportOutput holds the flags that say where a report goes.
+type reportOutput struct {
+	path, format string
+	force        bool
+}
+
+func defineReportOutput(fs *flag.FlagSet) *reportOutput {
+	o := &reportOutput{}
+	fs.StringVar(&o.path, "out", "", "write the report to this `FILE`")
+	fs.StringVar(&o.format, "format", "", "`FORMAT` of the file: pdf, html or json (default: the extension of --out)")
+	fs.BoolVar(&o.force, "force", false, "overwrite an existing file")
+	return o
+}
+
+type savedReport struct {
+	File          string               `json:"file"`
+	Format        api.ReportFileFormat `json:"format"`
+	MissingGlyphs []string             `json:"missing_glyphs,omitempty"`
+}
+
+func (o *reportOutput) save(c *cli.Call, download func(*client.Client, api.ReportFileFormat, io.Writer) (*client.ReportFile, error)) error {
+	if o.path == "" {
+		return fmt.Errorf("%w: requires --out FILE", cli.ErrUsage)
+	}
+	format := api.ReportFileFormat(strings.ToLower(cmp.Or(o.format, strings.TrimPrefix(filepath.Ext(o.path), "."))))
+	if !format.Valid() {
+		return fmt.Errorf("%w: requires --format pdf, html or json, or a file with one of these extensions", cli.ErrUsage)
+	}
+	file, err := cli.NewPrivateFile(o.path, o.force)
+	if err != nil {
+		return err
+	}
+	defer file.Discard()
+	return cli.CallAndPrint(c, func(n *client.Client) (*savedReport, error) {
+		got, err := download(n, format, file.Temp)
+		if err != nil {
+			return nil, err
+		}
+		if len(got.MissingGlyphs) > 0 {
+			c.Warn("the PDF has no glyph for " + cli.OneLine(strings.Join(got.MissingGlyphs, ", ")) +
+				"; put a font for this script into the node's --fonts-dir, or use --format html")
+		}
+		return &savedReport{o.path, format, got.MissingGlyphs}, file.Commit(nil)
+	}, func(r *savedReport) string {
+		return fmt.Sprintf("%s: the report as %s\n", cli.OneLine(r.File), strings.ToUpper(string(r.Format)))
+	})
+}
