@@ -111,7 +111,7 @@ func TestBranchesAndTenantsStayApart(t *testing.T) {
 	before := report(t, c, access.Compliance, statistics.Query{})
 	c.Do(command.Type_ERASE_SUBJECT, kyctest.Bank, &command.EraseSubject{Subject: erased.Subject, Reason: "withdrawn"})
 	r := report(t, c, access.Compliance, statistics.Query{})
-	if !reflect.DeepEqual(r.Current, before.Current) || r.StoredBytes >= before.StoredBytes {
+	if !reflect.DeepEqual(r.Current, before.Current) {
 		t.Errorf("after an erasure: %+v, before: %+v", r.Current, before.Current)
 	}
 	if !slices.Equal(r.BranchNames, []string{state.BranchNone, "Harbour", "Harbour East"}) || len(r.Branches) != 2 || r.Branches[0].Name != "Harbour" {

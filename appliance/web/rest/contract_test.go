@@ -133,7 +133,8 @@ func TestExamples(t *testing.T) {
 	admin := n.As(send(n.Anonymous(), "setup", map[string]string{"code": n.SetupCode()}).Want(t, 201).Text(t, "key"))
 	sent--
 	tenant := send(admin, "createTenant", nil).Want(t, 201).Text(t, "tenant")
-	branch := n.As(send(admin, "createClient", nil).Want(t, 201).Text(t, "key"))
+	made := send(admin, "createClient", nil).Want(t, 201)
+	branch := n.As(made.Text(t, "key"))
 	send(branch, "createSession", nil).Want(t, 201)
 	send(admin, "addSlot", nil).Want(t, 201)
 	send(admin, "rebuildGallery", nil).Want(t, 202)
@@ -146,7 +147,7 @@ func TestExamples(t *testing.T) {
 		send(admin, id, nil).Refused(t, "cluster-state") // no pack was imported
 	}
 	send(admin, "setQuota", map[string]string{"tenant": tenant}).Want(t, 200)
-	send(admin, "setBranch", map[string]string{"client": admin.Do(t, "GET", "/v1/clients", nil).Text(t, "clients.0.id")}).Want(t, 200)
+	send(admin, "setBranch", map[string]string{"client": made.Text(t, "client.id")}).Want(t, 200)
 	send(admin, "setTariff", nil).Want(t, 200)
 	w := appliancetest.Witness(t)
 	for id, change := range map[string]map[string]string{ // the examples cannot know the log's contents

@@ -13,8 +13,8 @@ func TestStatisticsOfARealVerification(t *testing.T) {
 	bank := appliancetest.Start(t).Home
 	operator, admin := bank.NewKey(t, access.Operator), bank.Admin
 	label := "/v1/clients/" + operator.ID + "/branch"
-	admin.Do(t, "PUT", label, appliancetest.JSON(`{"branch":"(staff)"}`)).Want(t, 422)
-	admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["operator"],"branch":"a\u0000b"}`)).Want(t, 422)
+	admin.Do(t, "PUT", label, appliancetest.JSON(`{"branch":"(staff)"}`)).Want(t, 400)
+	admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["operator"],"branch":"a\u0000b"}`)).Want(t, 400)
 	admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["operator"],"branch":"Airport"}`)).Want(t, 201)
 	if got := admin.Do(t, "PUT", label, appliancetest.JSON(`{"branch":" Old  Town "}`)).Want(t, 200).Text(t, "branch"); got != "Old Town" {
 		t.Errorf("the label is %q", got)
@@ -37,6 +37,6 @@ func TestStatisticsOfARealVerification(t *testing.T) {
 		t.Errorf("got %s", file.Body)
 	}
 	for _, query := range []string{"from=yesterday", "from=2030-01-02&to=2030-01-01", "format=xlsx"} {
-		admin.Do(t, "GET", path+"?"+query, nil).Want(t, 422)
+		admin.Do(t, "GET", path+"?"+query, nil).Want(t, 400)
 	}
 }
