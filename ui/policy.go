@@ -7,19 +7,80 @@ type Policy struct {
 	Form
 	Title, Path string
 	Settings    bool
-	Text        string // the active text, or as typed
+	MayChange   bool
 	Version     uint64 // the active version; 0: built-in defaults
 	Since       time.Time
+	By          string
 	Approved    string // the approver, if four-eyes approval was needed
 	Seen        uint64 // revision shown to the user
-	Waiting     *PendingPolicy
-	Earlier     []PolicyVersion
-	Mistakes    []DocumentError
-	Tried       *DryRun
-	Usage       []SignalRow // shown beside the tenant's limits
+	// Base is the version that the draft starts from. Opened means that the user chose it over the active one.
+	Base   uint64
+	Opened bool
+	// The draft is either a form or a text.
+	Sections []SettingSection
+	Editor   *Editor
+	Mistakes []DocumentError
+	Waiting  *PendingPolicy
+	Earlier  []PolicyVersion
+	Rollback *Rollback
+	Tried    *DryRun
+	Usage    []SignalRow // shown beside the tenant's limits
+	// Terms and Signals list what a rule's condition can use.
+	Terms, Signals []Term
 }
 
 func (*Policy) template() string { return "policy" }
+
+// Editor is a text area with line numbers.
+type Editor struct {
+	Text    string
+	Rows    int
+	Numbers []LineNumbers
+}
+
+// LineNumbers is a run of line numbers, each followed by a line break.
+type LineNumbers struct {
+	Text    string
+	Mistake int // if not 0, the run is this one line, which has a mistake
+}
+
+// Term is a signal, a function or a variable of the rules.
+type Term struct{ Name, Meaning, Values string }
+
+// SettingSection is a group of settings.
+type SettingSection struct {
+	Title    string
+	Settings []Setting
+}
+
+// Setting is a setting in the form.
+type Setting struct {
+	Path, Label, Help string
+	Default           string
+	Odds              int    // n for a rate of 1 in n
+	Active            string // the active value, if the draft has another
+	Errors            []string
+	Layout            string // single, tuple, ticked or rows
+	Rows              []SettingRow
+	Suggestions       []string // for the inputs that have Suggest set
+}
+
+// SettingRow is a row of a setting's inputs.
+type SettingRow struct {
+	Name   string // prefix of the inputs' names
+	Blank  bool   // adds a row
+	Inputs []SettingInput
+}
+
+// SettingInput is a control of the settings form.
+type SettingInput struct {
+	Name, Label, Value, Unit string
+	Placeholder              string
+	Control                  string // text, number, switch, select or boxes
+	Options                  []Option
+	Setting                  string // the setting's path, for the IDs of its label, help and suggestions
+	Invalid, Suggest         bool
+}
 
 // PendingPolicy is a change that awaits four-eyes approval.
 type PendingPolicy struct {
@@ -27,6 +88,7 @@ type PendingPolicy struct {
 	By              string
 	At              time.Time
 	Own             bool // the user is its author
+	Changes         []ValueChange
 }
 
 // PolicyVersion is an earlier version of a policy.
@@ -36,22 +98,49 @@ type PolicyVersion struct {
 	At      time.Time
 }
 
+// Rollback is the version that was active before the current one.
+type Rollback struct {
+	Version uint64
+	Changes []ValueChange
+}
+
 // DocumentError is an error in a document.
 type DocumentError struct {
-	Line int // 0 if it concerns the whole document
-	Text string
+	Line         int    // 0 if it concerns the whole document, or a field
+	Field, Label string // the setting at fault, if the draft is a form
+	Text         string
 }
 
 // DryRun shows what a document would change.
 type DryRun struct {
-	Digest      string // identifies the previewed document; only that one can be published
+	// Digest identifies the previewed document; only that one can be published. It is empty if nothing would change.
+	Digest      string
+	Beside      uint64 // the active version of the settings if the draft is of rules, and the other way round
+	Next        uint64 // the number that the draft would get
+	Second      bool   // the settings require approval of every change
+	Headline    string
+	Warnings    []string
 	Changes     []ValueChange
 	Cases       int
 	Sessions    int
 	Back        time.Time // creation time of the oldest session
+	Outcomes    []OutcomeShift
 	Differences []Difference
+	MayOpen     bool   // the user may open the sessions
 	More        string // cursor for earlier sessions, if any
 }
+
+// OutcomeShift counts the past sessions with one outcome, under the active version and under the draft.
+type OutcomeShift struct {
+	Name          string
+	Series        int // its colour
+	Was, Is       int
+	Change        string
+	Before, After Segment
+}
+
+// Segment is a part of a bar, in per cent of its width.
+type Segment struct{ X, Width float64 }
 
 // ValueChange is a value that a document changes.
 type ValueChange struct{ Path, Was, Is string }

@@ -37,6 +37,7 @@ type MenuItem struct {
 	Icon       string
 	Group      string // heading above this item, if it is the first of a group
 	Key        string // keyboard shortcut, pressed after g
+	Count      string // how much waits there, if anything
 	Here       bool
 }
 

@@ -14,7 +14,7 @@ import (
 // every returns every page, without data.
 func every() []Page {
 	return []Page{&MessagePage{}, &SignIn{}, &Invitation{}, &Account{}, &StepUpPage{}, &Staff{}, &Queue{}, &Case{}, &Search{},
-		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{},
+		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
 }
 

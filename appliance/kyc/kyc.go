@@ -4,6 +4,7 @@ package kyc
 
 import (
 	"gatehouse/appliance/kyc/analysis"
+	"gatehouse/appliance/kyc/approval"
 	"gatehouse/appliance/kyc/batch"
 	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/cost"
@@ -61,6 +62,7 @@ type Services struct {
 	Subjects   *subject.Service
 	Faces      *faces.Service
 	Analysis   *analysis.Service
+	Approvals  *approval.Service
 	Batch      *batch.Service
 	Reviews    *review.Service
 	Retention  *retention.Service
@@ -86,6 +88,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Subjects:   subject.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
 		Faces:      faces.New(c.Store, c.Galleries, c.Models, pictures),
 		Analysis:   pictures,
+		Approvals:  approval.New(c.Store),
 		Batch:      batch.New(c.Store, c.Screening),
 		Reviews:    review.New(c.Store, c.Screening, c.Policies, c.Galleries),
 		Retention:  retention.New(c.Store),

@@ -26,6 +26,7 @@ type Mistake struct {
 	Line   int    `json:"line,omitempty"`
 	Column int    `json:"column,omitempty"`
 	Text   string `json:"text"`
+	Path   string `json:"-"` // as given to AddMistake, so that a form can show the mistake beside its field
 }
 
 func (m Mistake) String() string {
@@ -58,11 +59,12 @@ type Document struct {
 // be parsed, so that the caller can look for more.
 func Read(text []byte, into any) *Document {
 	d := &Document{nodes: map[string]*yaml.Node{}, incomplete: map[string]bool{}, misread: map[*yaml.Node]bool{}}
-	root, err := parse(text)
+	doc, err := parse(text)
 	if err != nil {
 		d.addSyntaxError(err)
 		return d
 	}
+	root := doc.Content[0]
 	b, err := json.Marshal(d.convertValue(root, targetType(into), ""))
 	if err == nil {
 		err = json.Unmarshal(b, into)
@@ -76,6 +78,7 @@ func Read(text []byte, into any) *Document {
 	return d
 }
 
+// parse returns the document node, whose only child is the root.
 func parse(text []byte) (*yaml.Node, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	if !utf8.Valid(text) {
@@ -99,13 +102,14 @@ func parse(text []byte) (*yaml.Node, error) {
 	case !errors.Is(err, io.EOF):
 		return nil, err
 	}
-	return doc.Content[0], nil
+	return &doc, nil
 }
 
 func (d *Document) addSyntaxError(err error) {
 	m := Mistake{Text: err.Error()}
 	if wrong := (*yaml.LoadError)(nil); errors.As(err, &wrong) {
-		m = Mistake{wrong.Mark.Line, wrong.Mark.Column, "this is neither YAML nor JSON: " + wrong.Message + "; put a value with special characters in quotes"}
+		m.Line, m.Column = wrong.Mark.Line, wrong.Mark.Column
+		m.Text = "this is neither YAML nor JSON: " + wrong.Message + "; check the indentation, and put a value with special characters in quotes"
 	}
 	d.mistakes = append(d.mistakes, m)
 }
@@ -118,13 +122,12 @@ func (d *Document) AddMistake(path, format string, args ...any) {
 	if at := d.nodes[path]; at == nil && d.incomplete[parentPath(path)] || at != nil && d.misread[at] {
 		return // already reported
 	}
-	for ; path != ""; path = parentPath(path) {
-		if n := d.nodes[path]; n != nil {
-			d.addMistakeAtNode(n, format, args...)
-			return
-		}
+	var nearest *yaml.Node
+	for at := path; at != "" && nearest == nil; at = parentPath(at) {
+		nearest = d.nodes[at]
 	}
-	d.addMistakeAtNode(nil, format, args...)
+	d.addMistakeAtNode(nearest, format, args...)
+	d.mistakes[len(d.mistakes)-1].Path = path
 }
 
 func (d *Document) addMistakeAtNode(at *yaml.Node, format string, args ...any) {

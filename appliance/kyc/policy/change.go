@@ -346,3 +346,30 @@ func (k *Manager) ResolveChange(ctx context.Context, c access.Caller, kind strin
 	}
 	return k.Get(ctx, c, kind, nil)
 }
+
+// Compare lists what activating the stored version n would change. Settings are named as in their form.
+func (k *Manager) Compare(ctx context.Context, c access.Caller, kind string, n uint64) ([]strictyaml.Change, error) {
+	s, err := k.activeVersion(ctx, c.Tenant, kind)
+	if err != nil {
+		return nil, err
+	}
+	if kind == state.Rules {
+		now, err := k.loadDocuments(c.Tenant)
+		if err != nil {
+			return nil, err
+		}
+		then, err := k.loadRules(c.Tenant, n)
+		if err != nil {
+			return nil, err
+		}
+		return k.diffWithActive(c.Tenant, kind, now.baseRules, then, nil)
+	}
+	var texts [2][]byte
+	for i, version := range []uint64{s.Number, n} {
+		if texts[i], err = k.loadText(c.Tenant, kind, version); err != nil {
+			return nil, err
+		}
+	}
+	form, err := k.Form(c.Tenant)
+	return form.Changes(texts[0], texts[1]), err
+}

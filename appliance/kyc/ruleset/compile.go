@@ -198,7 +198,7 @@ func compileRule(env *cel.Env, r rule) (compiledRule, uint64, error) {
 		if e.Location.Line() < 1 { // a limit on the whole condition, such as its depth
 			return none, 0, fmt.Errorf("invalid condition: %s", truncate(e.Message))
 		}
-		return none, 0, fmt.Errorf("line %d, column %d of the condition: %s", e.Location.Line(), e.Location.Column()+1, truncate(e.Message))
+		return none, 0, fmt.Errorf("line %d, column %d of the condition: %s", e.Location.Line(), e.Location.Column()+1, explainCompileError(e.Message))
 	}
 	if t := checked.OutputType(); !t.IsExactType(cel.BoolType) {
 		return none, 0, fmt.Errorf("the condition has type %s, but must be true or false", t)

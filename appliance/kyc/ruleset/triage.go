@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 	"time"
 )
@@ -93,6 +94,9 @@ func (t *triageTable) lookup(code string) (ReasonTriage, bool) {
 	}
 	return one, known
 }
+
+// DeadlineMinutes returns the time to decide a case for each priority, the most urgent first.
+func (r *Rules) DeadlineMinutes() []int { return slices.Clone(r.triage.Minutes) }
 
 // Triage returns the triage of a review with these reasons.
 func (r *Rules) Triage(reasons ...Reason) Triage { return r.triage.forReasons(reasons) }

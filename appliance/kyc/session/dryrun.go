@@ -33,8 +33,10 @@ type DryRunResult struct {
 	*policy.Draft
 	Looked      int          // number of sessions re-evaluated
 	Differences []Difference // newest first
-	Back        time.Time    // creation time of the oldest session scanned
-	Last        string       // cursor; empty if there are no more sessions
+	// Outcomes counts the re-evaluated sessions by their outcome under the active policy.
+	Outcomes map[string]int
+	Back     time.Time // creation time of the oldest session scanned
+	Last     string    // cursor; empty if there are no more sessions
 }
 
 // Difference is a session that a draft would have decided differently.
@@ -64,7 +66,7 @@ func (s *Service) DryRun(ctx context.Context, c access.Caller, kind string, text
 	if err != nil {
 		return nil, err
 	}
-	out := &DryRunResult{Draft: d, Differences: []Difference{}}
+	out := &DryRunResult{Draft: d, Differences: []Difference{}, Outcomes: map[string]int{}}
 	if !q.None {
 		if err := s.reevaluateSessions(ctx, c.Tenant, out, &now.Policy, &Query{After: q.After, Before: q.Before, Newest: true, Last: q.Last}); err != nil {
 			return nil, err
@@ -94,7 +96,8 @@ func (s *Service) reevaluateSessions(ctx context.Context, tenant string, out *Dr
 			if err != nil {
 				return err
 			}
-			if out.Looked++; d != nil {
+			out.Outcomes[d.Was]++
+			if out.Looked++; d.Was != d.Is {
 				out.Differences = append(out.Differences, *d)
 			}
 			if out.Looked == maxDryRunSessions || len(out.Differences) == maxDifferences {
@@ -110,7 +113,7 @@ func (s *Service) reevaluateSessions(ctx context.Context, tenant string, out *Dr
 	return nil
 }
 
-// compareOutcomes returns how a draft would have decided a session, or nil if the outcome is the same.
+// compareOutcomes returns how the active policy and a draft would have decided a session.
 func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now, then *ruleset.Policy) (*Difference, error) {
 	u, _, err := s.store.Subject(row.Tenant, row.Subject)
 	if err != nil {
@@ -138,9 +141,6 @@ func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now
 		if came[i], err = p.Rules.WithAttributes(attributes).Decide(ctx, p.Reevaluate(past.Signals, attributes)); err != nil {
 			return nil, err
 		}
-	}
-	if came[0].Outcome == came[1].Outcome {
-		return nil, nil
 	}
 	d := &Difference{Session: row.Id, At: time.Unix(0, row.CreatedNs).UTC(), Was: records.Outcome(came[0].Outcome), Is: records.Outcome(came[1].Outcome)}
 	reasons := came[1].Reasons

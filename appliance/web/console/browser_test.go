@@ -126,7 +126,8 @@ func TestSecondLook(t *testing.T) {
 	a := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t,
 		rand.Text(), p.Document, p.Selfie)).Want(t, 200)
 	at := "/console/cases/" + id.WithKind(id.Case, a.Text(t, "id"))
-	employ(t, n, home, "Rita", access.Reviewer).get(t, at).want(t, 200) // may not decide it
+	rita := employ(t, n, home, "Rita", access.Reviewer)
+	rita.get(t, at).want(t, 200) // may not decide it
 	first, second := employ(t, n, home, "Carla", access.Compliance), employ(t, n, home, "Dora", access.Compliance)
 	first.post(t, at+"/claim", nil).want(t, 303)
 	if page := first.get(t, at).want(t, 200).page; !strings.Contains(page, "forged papers in 2025") {
@@ -134,6 +135,11 @@ func TestSecondLook(t *testing.T) {
 	}
 	first.post(t, at+"/decide", url.Values{"decision": {"reject"}, "reject": {"blocklisted"}, "note": {"the same scar"}}).want(t, 303)
 	first.post(t, at+"/claim", nil).want(t, 409) // another person must
+	if page := second.get(t, "/console/approvals").want(t, 200).has(t, "Second review").has(t, at).page; strings.Contains(page, "Carla") {
+		t.Errorf("the approvals name the first reviewer:\n%s", page)
+	}
+	first.get(t, "/console/approvals").want(t, 200).has(t, "Your request")
+	rita.get(t, "/console/approvals").want(t, 200).has(t, "No pending approvals.")
 	second.post(t, at+"/claim", nil).want(t, 303)
 	page := second.get(t, at).want(t, 200).page
 	if !strings.Contains(page, "Second look") || strings.Contains(page, "the same scar") || strings.Contains(page, "<bdi>Carla") {

@@ -146,7 +146,8 @@ func TestWithoutScript(t *testing.T) {
 	p.post(t, "/console/sign-out", nil).want(t, 303)
 
 	// These actions need another role or a script, or are covered by TestScreening and TestMonitoredCustomer.
-	others := []string{"blockFace", "judgeHit", "importList", "activateList", "undoList", "removeList", "screenName", "signInByPasskey", "signInToDemo",
+	others := []string{"openApprovals",
+		"blockFace", "judgeHit", "importList", "activateList", "undoList", "removeList", "screenName", "signInByPasskey", "signInToDemo",
 		"signInByProvider", "confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
 	left := map[string]bool{}
 	for _, l := range home.Leaves(t) {

@@ -63,6 +63,7 @@ func TestAcceptedPEP(t *testing.T) {
 
 	// Clara cannot reverse it alone, and Otto confirms it.
 	clara.post(t, at+"/hits", judge("other", "Or is she?", "")).want(t, 303)
+	has(otto.get(t, "/console/approvals").want(t, 200).page, "Reverse a true match: <bdi>", "Requested by <bdi>Clara Meyer", at)
 	otto.post(t, at+"/claim", nil).want(t, 303)
 	has(otto.get(t, at).want(t, 200).page, "Clara Meyer</bdi> proposes to reverse")
 	otto.post(t, at+"/hits", judge("same", "She is.", "")).want(t, 303)
@@ -73,6 +74,7 @@ func TestAcceptedPEP(t *testing.T) {
 	has(otto.post(t, at+"/decide", approval("")).want(t, 409).page, "only with enhanced due diligence")
 	otto.post(t, at+"/decide", approval("Salary verified")).want(t, 303)
 	has(otto.get(t, at).want(t, 200).page, "A second person must decide")
+	has(otto.get(t, "/console/approvals").want(t, 200).page, "Accept a true match", "Your request")
 	clara.post(t, at+"/claim", nil).want(t, 303)
 	has(clara.get(t, at).want(t, 200).page, "Second approval", "Salary verified")
 	clara.post(t, at+"/decide", approval("")).want(t, 303)

@@ -83,6 +83,7 @@ func TestScreening(t *testing.T) {
 	if page := second.get(t, at).want(t, 200).page; !strings.Contains(page, "Confirm the undo") || !strings.Contains(page, "no version is active") {
 		t.Errorf("the second person's page: %s", page)
 	}
+	second.get(t, "/console/approvals").want(t, 200).has(t, "Undo on the watchlist watch").has(t, "Requested by <bdi>Clara Meyer")
 	second.post(t, at+"/undo", version()).want(t, 303)
 	p.post(t, at+"/remove", nil).want(t, 303)
 	left := map[string]bool{}

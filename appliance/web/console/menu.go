@@ -20,6 +20,7 @@ func menuEntries() []menuEntry {
 	return []menuEntry{
 		{"", "openQueue", "Case queue", "queue", "q", []string{"/console/cases/"}},
 		{"", "openSessions", "Customers", "people", "s", []string{"/console/customers", "/console/find"}},
+		{"", "openApprovals", "Approvals", "four-eyes", "p", nil},
 		{"Compliance", "openLists", "Watchlists", "list", "l", []string{"/console/screening", "/console/rescreening"}},
 		{"Compliance", "openRetention", "Retention", "archive", "r", nil},
 		{"Compliance", "openAudit", "Audit log", "file", "a", nil},
@@ -46,6 +47,9 @@ func (v *requestContext) menu() (all []ui.MenuItem) {
 		}
 		item := ui.MenuItem{Name: m.name, Path: v.pages[m.operation].Path, Icon: m.icon, Key: m.key}
 		item.Here = slices.ContainsFunc(append(m.also, item.Path), func(prefix string) bool { return strings.HasPrefix(v.r.URL.Path, prefix) })
+		if m.operation == "openApprovals" {
+			item.Count = v.approvalCount()
+		}
 		if m.group != group {
 			item.Group, group = m.group, m.group
 		}

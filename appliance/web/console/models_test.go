@@ -63,6 +63,7 @@ func TestModelsPage(t *testing.T) {
 	press(anna, at, "withdraw", url.Values{}).want(t, 303)
 	press(anna, at, "canary", url.Values{"percent": {"5"}}).want(t, 303)
 	shows(ben.get(t, at), "Anna Meyer</bdi> proposed")
+	shows(ben.get(t, "/console/approvals"), "Requested by <bdi>Anna Meyer", "A canary of")
 	shows(press(ben, at, "canary", url.Values{}), "Confirm that it is you")
 	press(ben, at, "canary", url.Values{"confirm.code": {ben.code(t)}}).want(t, 303)
 	shows(ben.get(t, at), "decides 5 % of the sessions")

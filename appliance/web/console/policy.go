@@ -2,36 +2,77 @@ package console
 
 import (
 	"bytes"
-	"cmp"
-	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
-	"time"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	settling "gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
-// dryRunPeriod is how far back a draft is tested against past sessions.
-const dryRunPeriod = 30 * 24 * time.Hour
+// policyDraft is the rules or settings as a user is editing them.
+type policyDraft struct {
+	kind   string
+	active *policy.Document
+	base   *policy.Document // what the draft starts from
+	opened bool             // the user chose the base over the active version
+	asText bool
+	text   []byte
+	form   policy.Form            // nil for rules
+	edited map[string]policy.Rows // the fields of the form that differ from the base
+}
+
+// loadDraft returns a draft that equals a version, or the active one if version is empty.
+func (v *requestContext) loadDraft(kind, version string) (d *policyDraft, err error) {
+	d = &policyDraft{kind: kind, asText: kind == state.Rules}
+	if d.active, err = v.Policies.Get(v.ctx(), v.who, kind, nil); err != nil {
+		return nil, err
+	}
+	if d.base = d.active; version != "" && version != strconv.FormatUint(d.active.Number, 10) {
+		n, err := strconv.ParseUint(version, 10, 63)
+		if err != nil {
+			return nil, problem.New(problem.BadValue, "the version must be a number").WithField("version")
+		}
+		if d.base, err = v.Policies.Get(v.ctx(), v.who, kind, &n); err != nil {
+			return nil, err
+		}
+	}
+	if d.text = []byte(d.base.Text); kind == state.Settings {
+		d.form, err = v.Policies.Form(v.who.Tenant)
+	}
+	return d, err
+}
+
+// isUnchanged reports whether the draft is the active version, as it is stored or as the editor shows it.
+func (d *policyDraft) isUnchanged() bool {
+	active := []byte(d.active.Text)
+	return bytes.Equal(unixLines(d.text), unixLines(active)) || bytes.Equal(d.text, unixLines(strictyaml.Readable(active)))
+}
+
+// applyEdits sets the text from the base and the edited fields.
+func (d *policyDraft) applyEdits() (err error) {
+	if d.text = []byte(d.base.Text); len(d.edited) > 0 {
+		d.text, err = d.form.Write(d.text, d.edited)
+	}
+	return err
+}
 
 // showPolicy returns a handler that shows a tenant's rules or settings.
 func showPolicy(kind string) func(*requestContext) error {
 	return func(v *requestContext) error {
-		var n *uint64
-		if text := v.r.URL.Query().Get("version"); text != "" {
-			version, err := strconv.ParseUint(text, 10, 63)
-			if err != nil {
-				return problem.New(problem.BadValue, "the version must be a number").WithField("version")
-			}
-			n = &version
+		in := v.r.URL.Query()
+		d, err := v.loadDraft(kind, in.Get("version"))
+		if err != nil {
+			return err
 		}
-		p, err := v.loadPolicyPage(kind, n)
+		d.opened, d.asText, d.text = d.base != d.active, d.asText || in.Get("as") == "text", strictyaml.Readable(d.text)
+		p, err := v.policyPage(d, nil)
 		if err != nil {
 			return err
 		}
@@ -39,29 +80,97 @@ func showPolicy(kind string) func(*requestContext) error {
 	}
 }
 
-func (v *requestContext) loadPolicyPage(kind string, n *uint64) (*ui.Policy, error) {
-	d, err := v.Policies.Get(v.ctx(), v.who, kind, n)
-	if err != nil {
-		return nil, err
-	}
-	s := d.Standing
-	p := &ui.Policy{Form: newForm(), Title: map[string]string{state.Rules: "Rules", state.Settings: "Settings"}[kind],
-		Path: "/console/" + kind, Settings: kind == state.Settings,
-		Text: d.Text, Version: s.Number, Since: timeFromNs(s.SinceNs), Seen: s.Revision}
+func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes) (p *ui.Policy, err error) {
+	s := d.active.Standing
+	p = &ui.Policy{Form: newForm(), Title: "Rules", Path: "/console/" + d.kind, Settings: d.kind == state.Settings, MayChange: v.mayOpen("changeRules"),
+		Version: s.Number, Since: timeFromNs(s.SinceNs), By: v.actorLabel(s.By.GetId()), Seen: s.Revision, Base: d.base.Number, Opened: d.opened}
 	if s.Approved != nil {
 		p.Approved = v.actorLabel(s.Approved.Id)
 	}
 	if w := s.Waiting; w != nil {
 		p.Waiting = &ui.PendingPolicy{Change: w.Change, Version: w.Number, By: v.actorLabel(w.By.GetId()),
-			At: timeFromNs(w.AtNs), Own: w.By.GetId() == v.who.Client}
+			At: timeFromNs(w.AtNs), Own: w.By.GetId() == v.who.Client, Changes: v.versionChanges(d.kind, w.Number)}
 	}
-	for _, one := range d.Earlier {
+	for _, one := range d.active.Earlier {
 		p.Earlier = append(p.Earlier, ui.PolicyVersion{Version: one.Number, By: v.actorLabel(one.By), At: one.At})
 	}
 	if p.Settings {
+		p.Title, p.MayChange = "Settings", v.mayOpen("changeSettings")
 		p.Usage, err = v.usageRows()
+	} else {
+		p.Terms, p.Signals = v.conditionTerms()
 	}
+	if n := len(s.Before); n > 0 && p.MayChange {
+		p.Rollback = &ui.Rollback{Version: s.Before[n-1], Changes: v.versionChanges(d.kind, s.Before[n-1])}
+	}
+	showDraft(p, d, mistakes)
 	return p, err
+}
+
+// versionChanges lists what activating a version would change. A version that cannot be read must not hide the
+// page, because rolling back or rejecting is the way out.
+func (v *requestContext) versionChanges(kind string, n uint64) []ui.ValueChange {
+	changes, err := v.Policies.Compare(v.ctx(), v.who, kind, n)
+	if err != nil {
+		return []ui.ValueChange{{Path: "The versions cannot be compared", Was: "unknown", Is: "unknown"}}
+	}
+	return changeViews(changes)
+}
+
+func (v *requestContext) conditionTerms() (terms, signals []ui.Term) {
+	var connectors []string
+	if p, err := v.Policies.Active(v.who.Tenant); err == nil { // on error, list only the built-in signals
+		connectors = p.Connectors
+	}
+	for _, t := range ruleset.Terms() {
+		terms = append(terms, ui.Term(t))
+	}
+	for _, t := range ruleset.SignalTerms(connectors) {
+		signals = append(signals, ui.Term(t))
+	}
+	return terms, signals
+}
+
+// showDraft puts a draft and its mistakes on the page.
+func showDraft(p *ui.Policy, d *policyDraft, mistakes strictyaml.Mistakes) {
+	if d.asText {
+		for _, m := range mistakes {
+			p.Mistakes = append(p.Mistakes, ui.DocumentError{Line: m.Line, Text: m.Text})
+		}
+		p.Editor = newEditor(d.text, mistakes)
+		return
+	}
+	values := d.form.Read([]byte(d.base.Text))
+	for path, rows := range d.edited {
+		values[path] = policy.Entry{Rows: rows}
+	}
+	p.Sections = settingSections(d.form, values, d.form.Read([]byte(d.active.Text)), mistakes)
+	for _, m := range mistakes {
+		one := ui.DocumentError{Text: m.Text}
+		for _, f := range d.form {
+			if text := f.Explain(m); text != "" {
+				one = ui.DocumentError{Field: fieldName(&f), Label: f.Label, Text: text}
+			}
+		}
+		p.Mistakes = append(p.Mistakes, one)
+	}
+}
+
+// newEditor numbers the lines of a text, and enough further ones for what is typed without scripts.
+func newEditor(text []byte, mistakes strictyaml.Mistakes) *ui.Editor {
+	const spare, maxLines = 300, 20_000
+	lines := min(bytes.Count(text, []byte("\n"))+1, maxLines)
+	e := &ui.Editor{Text: string(text), Rows: lines + 20}
+	var run []byte
+	for n := 1; n <= lines+spare; n++ {
+		if !slices.ContainsFunc(mistakes, func(m strictyaml.Mistake) bool { return m.Line == n }) {
+			run = fmt.Appendln(run, n)
+			continue
+		}
+		e.Numbers, run = append(e.Numbers, ui.LineNumbers{Text: string(run)}, ui.LineNumbers{Text: fmt.Sprintln(n), Mistake: n}), nil
+	}
+	e.Numbers = append(e.Numbers, ui.LineNumbers{Text: string(run)})
+	return e
 }
 
 func (v *requestContext) usageRows() ([]ui.SignalRow, error) {
@@ -87,133 +196,91 @@ func (v *requestContext) usageRows() ([]ui.SignalRow, error) {
 	}, nil
 }
 
-// handlePolicyForm parses a policy form and passes its document to do. If do refuses it, the page is shown
-// again with the document and its mistakes.
-func (v *requestContext) handlePolicyForm(kind string, do func(text []byte, seen *uint64, idem *proposal.Idempotency, p *ui.Policy) error) error {
-	if err := v.parseForm(); err != nil {
-		return err
-	}
-	idem, err := v.idempotencyKey()
-	if err != nil {
-		return err
-	}
-	p, err := v.loadPolicyPage(kind, nil)
+// handleDraft reads a draft from the form and passes it to do, with the revision that the user has seen. If do
+// refuses it, the page is shown again with the draft and its mistakes. If rebase is set, the edited fields are
+// applied to the version that is active now, so that they do not undo what somebody else has published meanwhile.
+func (v *requestContext) handleDraft(kind string, rebase bool, do func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error) error {
+	seen, idem, err := v.parsePolicyForm("seen")
 	if err != nil {
 		return err
 	}
 	in := v.r.PostForm
-	if in.Has("document") {
-		p.Text = in.Get("document")
-	}
-	seen, err := strconv.ParseUint(in.Get("seen"), 10, 63)
+	d, err := v.loadDraft(kind, in.Get("base"))
 	if err != nil {
-		return problem.New(problem.BadValue, "the form's version is missing or invalid: reload the page")
+		return err
 	}
-	err = do([]byte(p.Text), &seen, idem, p)
+	if d.opened = in.Has("opened") && d.base != d.active; in.Has("document") {
+		d.asText, d.text = true, unixLines([]byte(in.Get("document")))
+	} else if !d.asText {
+		if d.edited, err = editedSettings(d.form, d.form.Read(d.text), in); err != nil {
+			return err
+		}
+		if rebase && !d.opened {
+			d.base = d.active
+		}
+		err = d.applyEdits()
+	}
+	if err == nil {
+		err = do(d, seen, idem)
+	}
 	var wrong *problem.Problem
-	if errors.As(err, &wrong) && wrong.Kind.Status() < 500 {
-		for _, m := range wrong.Mistakes {
-			p.Mistakes = append(p.Mistakes, ui.DocumentError{Line: m.Line, Text: m.Text})
-		}
-		if len(wrong.Mistakes) > 0 {
-			err = problem.New(wrong.Kind,
-				"%s", map[bool]string{true: "the draft has one error", false: fmt.Sprintf("the draft has %d errors", len(p.Mistakes))}[len(p.Mistakes) == 1])
-		}
-		return &formError{p.Title, p, err}
+	if !errors.As(err, &wrong) || wrong.Kind.Status() >= 500 {
+		return err
 	}
-	return err
+	if !d.opened {
+		d.base = d.active
+	}
+	p, failed := v.policyPage(d, wrong.Mistakes)
+	if failed != nil {
+		return err
+	}
+	return &formError{p.Title, p, err}
 }
 
-// dryRunPolicy returns a handler that shows what a draft would change, including its effect on the past month's
-// sessions.
-func dryRunPolicy(kind string) func(*requestContext) error {
-	return func(v *requestContext) error {
-		return v.handlePolicyForm(kind, func(text []byte, _ *uint64, idem *proposal.Idempotency, p *ui.Policy) error {
-			t, err := v.Sessions.DryRun(v.ctx(), v.who, kind, text,
-				session.DryRunQuery{After: v.Now().Add(-dryRunPeriod), Last: v.r.PostForm.Get("more")}, idem)
-			if err != nil {
-				return err
-			}
-			p.Tried = &ui.DryRun{Digest: draftDigest(text), Cases: t.Examples, Sessions: t.Looked, Back: t.Back, More: t.Last}
-			var defaults map[string]string
-			if p.Settings {
-				if defaults, err = v.Policies.SettingDefaults(); err != nil {
-					return err
-				}
-			}
-			for _, c := range t.Changes {
-				omitted := "not set"
-				if value, found := defaults[c.Path]; found {
-					omitted = value + " (default)"
-				}
-				p.Tried.Changes = append(p.Tried.Changes, ui.ValueChange{Path: c.Path, Was: cmp.Or(c.Was, omitted), Is: cmp.Or(c.Is, omitted)})
-			}
-			for _, d := range t.Differences {
-				one := ui.Difference{Session: d.Session, Was: stateText(d.Was), Is: stateText(d.Is), At: d.At, Reviewed: stateText(d.Reviewed)}
-				for _, code := range d.Codes {
-					one.Reasons = append(one.Reasons, v.reasonText(code))
-				}
-				p.Tried.Differences = append(p.Tried.Differences, one)
-			}
-			return v.render(p.Title, p)
-		})
+// parsePolicyForm parses a form, and returns the field that says which state the page showed.
+func (v *requestContext) parsePolicyForm(field string) (uint64, *proposal.Idempotency, error) {
+	if err := v.parseForm(); err != nil {
+		return 0, nil, err
 	}
-}
-
-// draftDigest identifies a draft by its text. Line endings do not count, because browsers rewrite them.
-func draftDigest(text []byte) string {
-	return fmt.Sprintf("%x", sha256.Sum256(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))))
-}
-
-// changePolicy returns a handler that publishes a draft, unless it was edited after its preview.
-func changePolicy(kind string) func(*requestContext) error {
-	return func(v *requestContext) error {
-		return v.handlePolicyForm(kind, func(text []byte, seen *uint64, idem *proposal.Idempotency, _ *ui.Policy) error {
-			if v.r.PostForm.Get("previewed") != draftDigest(text) {
-				return problem.New(problem.BadValue, "the draft has changed since its preview, so it was not published").
-					WithField("document").WithAdvice("preview it again, then publish it")
-			}
-			return v.redirectToPolicy(kind)(v.Policies.Change(v.ctx(), v.who, kind, text, seen, idem))
-		})
+	n, err := strconv.ParseUint(v.r.PostForm.Get(field), 10, 63)
+	if err != nil {
+		return 0, nil, problem.New(problem.BadValue, "the form's version is missing or invalid: reload the page")
 	}
+	idem, err := v.idempotencyKey()
+	return n, idem, err
 }
 
 func undoPolicy(kind string) func(*requestContext) error {
 	return func(v *requestContext) error {
-		return v.handlePolicyForm(kind, func(_ []byte, seen *uint64, idem *proposal.Idempotency, _ *ui.Policy) error {
-			return v.redirectToPolicy(kind)(v.Policies.Restore(v.ctx(), v.who, kind, nil, seen, idem))
+		return v.handleDraft(kind, false, func(_ *policyDraft, seen uint64, idem *proposal.Idempotency) error {
+			d, err := v.Policies.Restore(v.ctx(), v.who, kind, nil, &seen, idem)
+			return v.redirectToPolicy(kind, d, err)
 		})
 	}
 }
 
 func approvePolicy(kind string) func(*requestContext) error {
 	return func(v *requestContext) error {
-		if err := v.parseForm(); err != nil {
-			return err
-		}
-		idem, err := v.idempotencyKey()
+		change, idem, err := v.parsePolicyForm("change")
 		if err != nil {
 			return err
 		}
-		change, err := strconv.ParseUint(v.r.PostForm.Get("change"), 10, 63)
-		if err != nil {
-			return problem.New(problem.BadValue, "the form's version is missing or invalid: reload the page")
+		approve := v.r.PostForm.Get("approve") == "yes"
+		if _, err := v.Policies.ResolveChange(v.ctx(), v.who, kind, change, approve, idem); err != nil {
+			return err
 		}
-		return v.redirectToPolicy(kind)(v.Policies.ResolveChange(v.ctx(), v.who, kind, change, v.r.PostForm.Get("approve") == "yes", idem))
+		return v.redirect(v.pageAfterApproval("/console/"+kind), "done", map[bool]string{true: "counts", false: "dropped"}[approve])
 	}
 }
 
-// redirectToPolicy returns a function that redirects to the policy page, which shows whether the change is
-// active or awaits approval.
-func (v *requestContext) redirectToPolicy(kind string) func(*settling.Document, error) error {
-	return func(d *settling.Document, err error) error {
-		if err != nil {
-			return err
-		}
-		done := "counts"
-		if d.Standing.Waiting != nil {
-			done = "waits"
-		}
-		return v.redirect("/console/"+kind, "done", done)
+// redirectToPolicy redirects to the policy page, which shows whether the change is active or awaits approval.
+func (v *requestContext) redirectToPolicy(kind string, d *policy.Document, err error) error {
+	if err != nil {
+		return err
 	}
+	done := "counts"
+	if d.Standing.Waiting != nil {
+		done = "waits"
+	}
+	return v.redirect("/console/"+kind, "done", done)
 }

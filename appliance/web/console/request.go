@@ -129,6 +129,7 @@ func flashMessage(what string) string {
 		"account": "Your account was changed.", "staff": "The user was updated and signed out.", "signed-out": "You are signed out.",
 		"retention": "The retention settings were updated.", "held": "The hold is active.", "lifted": "The hold was lifted.",
 		"counts": "Published. The change is active on all nodes.", "waits": "Proposed. A second person must approve it.",
+		"dropped":  "The request was dropped. Nothing has changed.",
 		"imported": "The list was imported. It takes effect once it is activated.", "confirmed": "The files were imported: nothing has changed.",
 		"removed":   "The list was removed.",
 		"activated": "Names are compared with this version from now on.", "undone": "The previous version is active again.",

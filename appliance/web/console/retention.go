@@ -127,7 +127,7 @@ func (v *requestContext) finishRetentionForm(err error, done string) error {
 		return v.redirect("/console/customers/"+customer, "purpose", "legal", "done", done)
 	}
 	if err == nil {
-		return v.redirect("/console/retention", "done", done)
+		return v.redirect(v.pageAfterApproval("/console/retention"), "done", done)
 	}
 	p, failed := v.retentionPage()
 	if failed != nil {

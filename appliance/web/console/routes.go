@@ -118,6 +118,7 @@ func routeTable() []route {
 		post("signOutUser", "/console/staff/{user}/sign-out", rolesOf("signOutUser"), audit.AuthSignout, 0, (*requestContext).signOutUser),
 		post("disableUser", "/console/staff/{user}/disable", rolesOf("disableUser"), audit.UserDisable, 0, requireStepUp((*requestContext).disableUser)),
 
+		get("openApprovals", approvalsPath, approvalRoles(), audit.AccessNames, 0, (*requestContext).showApprovals),
 		get("openRules", "/console/rules", rolesOf("getRules"), "", 0, showPolicy(state.Rules)),
 		post("tryRules", "/console/rules/trial", rolesOf("tryRules"), audit.RulesTest, 0, dryRunPolicy(state.Rules)),
 		post("changeRules", "/console/rules", rolesOf("changeRules"), audit.RulesActivate, 0, requireStepUp(changePolicy(state.Rules))),

@@ -1,0 +1,129 @@
+package policy
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/pack"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Form returns the form of a tenant's settings, with the defaults of the active model pack.
+func (k *Manager) Form(tenant string) (Form, error) {
+	packs, err := k.packsInUse()
+	if err != nil {
+		return nil, err
+	}
+	lists, err := k.loadLists(tenant)
+	if err != nil {
+		return nil, err
+	}
+	rules := k.defaultRules
+	if d, err := k.loadDocuments(tenant); err == nil { // a version that cannot be read must still be replaceable
+		rules = d.baseRules
+	}
+	return NewForm(packs[0].Calibration, rules, lists)
+}
+
+// NewForm returns a field for every member of Settings. A new setting needs one row here.
+func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*command.List) (Form, error) {
+	texts, err := customer.Read()
+	if err != nil {
+		return nil, err
+	}
+	imported := slices.Sorted(maps.Keys(lists))
+	known := slices.Compact(slices.Sorted(slices.Values(slices.Concat(imported, screening.PublishedNames()))))
+	own := slices.DeleteFunc(imported, func(name string) bool { return !state.IsOwnList(lists[name]) })
+	var deadlines []Input
+	var priorities []string
+	for i, minutes := range rules.DeadlineMinutes() {
+		priorities = append(priorities, strconv.Itoa(i+1))
+		deadlines = append(deadlines, Input{Key: strconv.Itoa(i), Label: "P" + priorities[i], Kind: Integer, Unit: "min", Default: strconv.Itoa(minutes)})
+	}
+	rate := func(v float64) []Input {
+		rounded, _ := strconv.ParseFloat(formatRate(v), 64)
+		return []Input{{Kind: Rate, Unit: "%", Default: formatPercent(rounded)}}
+	}
+	number := func(n int, unit string) []Input {
+		return []Input{{Kind: Integer, Unit: unit, Default: strconv.Itoa(n)}}
+	}
+	anyRate, toggle, text := []Input{{Kind: Rate, Unit: "%"}}, []Input{{Kind: Switch, Default: off}}, []Input{{Kind: Text}}
+	m := &models.Match
+	return Form{
+		{Section: "Thresholds", Path: "thresholds/match_fmr", Label: "Face match", Inputs: rate(m.SettingFMR(m.Match)),
+			Help: "False match rate: how often a different person passes as the document holder. A lower rate sends more customers to review."},
+		{Path: "thresholds/other_person_fmr", Label: "Different person", Inputs: rate(m.SettingFMR(m.Review)),
+			Help: "A selfie counts as somebody else's if this share of strangers would resemble the portrait more."},
+		{Path: "thresholds/search_fpir", Label: "Duplicate search", Inputs: rate(pack.DefaultFPIR),
+			Help: "False positive rate: how often a new customer is mistaken for one on file. A lower rate misses more duplicates."},
+		{Path: "thresholds/attack_apcer", Label: "Liveness", Inputs: anyRate, Otherwise: "no limit",
+			Help: "The highest share of prints, screens and masks that may pass as live. It needs models whose rate was measured."},
+
+		{Section: "Documents and eligibility", Path: "documents", Label: "Accepted documents", Layout: Ticked, Otherwise: "all but visas, from any issuer",
+			Help:   "To limit a type to some issuers, list their three-letter codes, such as AUT, DEU.",
+			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
+		{Path: "minimum_age", Label: "Minimum age", Inputs: number(ruleset.DefaultMinimumAge, "years"),
+			Help: "A younger holder goes to review. 0 means no minimum."},
+
+		{Section: "Review", Path: "review/minutes", Label: "Deadlines", Layout: Tuple, Inputs: deadlines,
+			Help: "The time to decide a case, by its priority. After that it is overdue."},
+		{Path: "review/reasons", Label: "Priority by reason", Layout: Keyed, Keys: 1, Otherwise: "the built-in priorities",
+			Help: "Enter a reason, such as match.doubtful, or its first word for the whole family. A built-in second review cannot be turned off.",
+			Inputs: []Input{{Label: "Reason", Kind: Text, Choices: slices.Sorted(maps.Keys(rules.Texts()))},
+				{Key: "priority", Label: "Priority", Kind: Integer, Choices: priorities}, {Key: "second_person", Label: "Second review", Kind: Switch}}},
+
+		{Section: "Screening", Path: "screening/alert_rate", Label: "False alerts", Inputs: anyRate, Otherwise: alertDefault(match.Alert),
+			Help: "The share of customers who raise an alert although no list means them. A lower rate misses more spellings."},
+		{Path: "screening/pep_alert_rate", Label: "False PEP alerts", Inputs: anyRate, Otherwise: alertDefault(match.AlertPEP),
+			Help: "The same for lists of politically exposed persons."},
+		{Path: "screening/unavailable_after_days", Label: "Maximum age of a list", Inputs: number(int(screening.DefaultMaxAge/(24*time.Hour)), "days"),
+			Help: "If a list was not updated for this long, customers count as not screened."},
+		{Path: "screening/required", Label: "Required lists", Inputs: []Input{{Kind: Several, Choices: known}}, Otherwise: "none",
+			Help: "While one of these is not active, every customer goes to review."},
+		{Path: "screening/without", Label: "Excluded lists", Inputs: []Input{{Kind: Several, Choices: own}}, Otherwise: "none",
+			Help: "Lists of your own that nobody is screened against. Sanctions lists cannot be excluded."},
+		{Path: "screening/require_rationale", Label: "Rationale in the API", Inputs: toggle,
+			Help: "The API refuses a judgement of an alert without a rationale. The console always asks for one."},
+
+		{Section: "Four-eyes approval", Path: "changes/second_person", Label: "Approve every change", Inputs: toggle,
+			Help: "A second person must approve each change of the rules or the settings."},
+		{Path: "four_eyes/cooling_off_hours", Label: "Cooling-off period", Inputs: number(state.MinCoolingOffHours, "hours"),
+			Help: "For this long, an account and whoever created or reset it count as one person. Shortening it needs approval."},
+		{Path: "four_eyes/refuse_same_creator", Label: "Refuse accounts with one creator", Inputs: toggle,
+			Help: "Two new accounts that one person created cannot approve for each other. If off, that only raises an alarm."},
+
+		{Section: "Branding", Path: "branding/name", Label: "Organisation name", Inputs: text, Otherwise: "Gatehouse", Help: "Shown at the top of the navigation."},
+		{Path: "branding/colour", Label: "Colour", Inputs: text, Otherwise: "the colour of Gatehouse", Help: "Written as #14507a. White text must be readable on it."},
+		{Path: "branding/texts", Label: "Texts for customers", Layout: Keyed, Keys: 2, Otherwise: "the built-in texts",
+			Help: "Replace what a customer is told for a reason, in one language.",
+			Inputs: []Input{{Label: "Language", Kind: Choice, Choices: texts.Tags()}, {Label: "Reason", Kind: Text, Choices: texts.English().Codes()},
+				{Label: "Text", Kind: Text}}},
+
+		{Section: "Integrations", Path: "webhooks", Label: "Fixed webhooks", Layout: Listed, Otherwise: "those that were added separately",
+			Help:   "If you list webhooks here, publishing turns all others off. A webhook with no event ticked receives all.",
+			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()}}},
+		{Path: "connectors", Label: "Connectors", Layout: Listed, Otherwise: "none",
+			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",
+			Inputs: []Input{{Key: "name", Label: "Name", Kind: Text}, {Key: "url", Label: "URL", Kind: Text},
+				{Key: "timeout_seconds", Label: "Timeout", Kind: Integer, Unit: "s"}, {Key: "send", Label: "Fields to send", Kind: Several, Choices: connector.Fields()}}},
+	}, nil
+}
+
+func alertDefault(score float64) string { return "alerts from a score of " + formatRate(score) }
+
+// ChoiceName returns a choice, such as a document type, as staff call it.
+func ChoiceName(choice string) string {
+	if slices.Contains(ruleset.DocumentTypes(), choice) {
+		return strings.ToUpper(choice[:1]) + strings.ReplaceAll(choice[1:], "_", " ")
+	}
+	return choice
+}

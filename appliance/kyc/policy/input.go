@@ -1,0 +1,135 @@
+package policy
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// Input is one value of a Field.
+type Input struct {
+	Key     string // the member of the field's value that it sets; empty for the whole value, and for a key
+	Label   string // needed if the field has several inputs
+	Kind    InputKind
+	Unit    string
+	Choices []string // the possible values; for Text, only suggestions
+	Default string
+}
+
+// InputKind says how the text of an Input is read.
+type InputKind string
+
+// The kinds of input.
+const (
+	Text    InputKind = "text"
+	Integer InputKind = "integer"
+	Rate    InputKind = "rate"   // typed in per cent, stored as a fraction
+	Switch  InputKind = "switch" // "on" or "off"
+	Choice  InputKind = "choice"
+	Several InputKind = "several" // some of the choices, separated by commas
+	Codes   InputKind = "codes"   // upper-case words, separated by commas or spaces
+)
+
+const on, off = "on", "off"
+
+// format returns the text for a value of a document, which is nil if it is omitted.
+func (in *Input) format(value any) string {
+	switch value := value.(type) {
+	case nil:
+		return in.Default
+	case bool:
+		return map[bool]string{true: on, false: off}[value]
+	case float64:
+		if in.Kind == Rate {
+			return formatPercent(value)
+		}
+		return strconv.FormatFloat(value, 'f', -1, 64)
+	case []any:
+		var all []string
+		for _, one := range value {
+			all = append(all, in.format(one))
+		}
+		return strings.Join(all, ", ")
+	}
+	return fmt.Sprint(value)
+}
+
+// formatPercent returns a fraction in per cent, without the digits that the multiplication adds.
+func formatPercent(v float64) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(100*v, 'g', 12, 64), 64)
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
+
+// Words splits the text of an input that holds a list.
+func Words(text string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == ';' || unicode.IsSpace(r) })
+}
+
+// normalise removes the differences between texts that have no meaning.
+func (in *Input) normalise(text string) string {
+	switch text = strings.TrimSpace(text); in.Kind {
+	case Switch:
+		if text != on {
+			return ""
+		}
+	case Several:
+		return strings.Join(slices.Compact(slices.Sorted(slices.Values(Words(text)))), ", ")
+	case Codes:
+		return strings.Join(Words(strings.ToUpper(text)), ", ")
+	case Rate:
+		return strings.Replace(strings.TrimSpace(strings.TrimSuffix(text, "%")), ",", ".", 1)
+	}
+	return text
+}
+
+// parse returns the value for a document, or nil to omit it.
+func (in *Input) parse(typed string) (any, error) {
+	text := in.normalise(typed)
+	if text == "" {
+		return nil, nil
+	}
+	switch in.Kind {
+	case Switch:
+		return true, nil
+	case Several, Codes:
+		return Words(text), nil
+	case Integer:
+		n, err := strconv.ParseInt(text, 10, 32)
+		if err != nil {
+			return nil, fmt.Errorf("%.40q is not a whole number of a usual size", typed)
+		}
+		return n, nil
+	case Rate:
+		v, err := strconv.ParseFloat(text+"e-2", 64) // a division would not give the nearest fraction
+		if err != nil || math.IsInf(v, 0) {
+			return nil, fmt.Errorf("%.40q is not a percentage, such as 0.05", typed)
+		}
+		return v, nil
+	}
+	return text, nil
+}
+
+// describe returns the text with its unit.
+func (in *Input) describe(text string) string {
+	switch {
+	case in.Kind == Choice:
+		return ChoiceName(text)
+	case text == "" || in.Unit == "":
+		return text
+	case in.Kind == Rate:
+		return text + in.Unit
+	}
+	return text + " " + in.Unit
+}
+
+// Odds returns n for a rate of 1 in n, or 0 if the text is no rate.
+func (in *Input) Odds(text string) int {
+	value, _ := in.parse(text)
+	if v, ok := value.(float64); ok && v >= 1e-9 && v <= 0.5 {
+		return int(math.Round(1 / v))
+	}
+	return 0
+}

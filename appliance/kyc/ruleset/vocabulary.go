@@ -1,0 +1,66 @@
+package ruleset
+
+import (
+	"cmp"
+	"strings"
+
+	"gatehouse/appliance/base/strictyaml"
+)
+
+// Term is something that a condition can use, explained for the author of a rule.
+type Term struct{ Name, Meaning, Values string }
+
+// Terms returns the functions and variables of a condition.
+func Terms() []Term {
+	const countries = `three letters in quotes, such as "AUT"`
+	return []Term{
+		{`passed("signal")`, "The signal was measured and passed", "true or false"},
+		{`failed("signal")`, "The signal was measured and failed", "true or false"},
+		{`unavailable("signal")`, "The signal could not be measured", "true or false"},
+		{`value("signal")`, "What was measured", "a number; see the signal"},
+		{varScore, "The overall score of the verification", "0 to 100"},
+		{varAge, "The holder's age on the day of the verification", "full years"},
+		{varNationality, "The holder's nationality", countries},
+		{varIssuer, "The state that issued the document", countries},
+		{varDocumentType, "The type of the document", `"` + strings.Join(DocumentTypes(), `", "`) + `"`},
+		{varAvailable, "The signals that were measured", "a list of names"},
+	}
+}
+
+// SignalTerms returns all signals, including those of the named connectors.
+func SignalTerms(connectors []string) (all []Term) {
+	units := map[string]string{Fact: "1 if passed, 0 if failed", "cosine": "similarity, -1 to 1", "probability": "probability, 0 to 1",
+		"P(live)": "probability of a live person, 0 to 1", "px": "pixels between the eyes", "score": "the detector's score",
+		"": "a measure of picture quality"}
+	meanings := map[string]string{MRZValid: "The check digits of the MRZ are right", Match: "The selfie matches the portrait",
+		PossibleFace: "The selfie is not clearly of another person"}
+	for _, s := range Signals() {
+		label := s.Label
+		if measure, ok := strings.CutPrefix(s.Name, "selfie.quality."); ok {
+			label = "Selfie: " + strings.ReplaceAll(measure, "_", " ")
+		}
+		all = append(all, Term{s.Name, cmp.Or(meanings[s.Name], label), cmp.Or(units[s.Unit], "number of "+s.Unit)})
+	}
+	for _, name := range connectors {
+		all = append(all, Term{ConnectorPrefix + name, "The connector " + name + " lets the customer pass", "as the service answers"})
+	}
+	return all
+}
+
+// explainCompileError adds to a message of the CEL compiler what a condition can use instead.
+func explainCompileError(message string) string {
+	if strings.Contains(message, "no matching overload") {
+		return truncate(message) + `; compare age, score and value("signal") with a number, and nationality, issuer and document_type with text in quotes`
+	}
+	rest, undeclared := strings.CutPrefix(message, "undeclared reference to '")
+	if !undeclared {
+		return truncate(message)
+	}
+	unknown, _, _ := strings.Cut(rest, "'")
+	var names, words []string
+	for _, t := range Terms() {
+		word, _, _ := strings.Cut(t.Name, "(")
+		names, words = append(names, t.Name), append(words, word)
+	}
+	return "undeclared reference to '" + truncate(unknown) + "': a condition can use " + strings.Join(names, ", ") + strictyaml.DidYouMean(unknown, words)
+}

@@ -1,0 +1,168 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/approval"
+	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+const approvalsPath = "/console/approvals"
+
+// approvalRoles returns the roles that may see at least one kind of request.
+func approvalRoles() (all []access.Role) {
+	for _, operation := range []string{"getRules", "getSettings", "getRetention", "getLists", "getModels", "listCases"} {
+		all = append(all, access.RolesFor(operation)...)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// approvalCount returns the menu's count of the requests that wait for the user.
+func (v *requestContext) approvalCount() string {
+	n, partial, err := v.Approvals.Count(v.ctx(), v.who)
+	switch {
+	case err != nil || n == 0: // on error, the page must still be shown
+		return ""
+	case partial:
+		return strconv.Itoa(n) + "+"
+	}
+	return strconv.Itoa(n)
+}
+
+// pageAfterApproval returns the approvals page if the form came from there, and otherwise the request's own page.
+func (v *requestContext) pageAfterApproval(own string) string {
+	if v.r.PostForm.Get("back") == "approvals" {
+		return approvalsPath
+	}
+	return own
+}
+
+func (v *requestContext) showApprovals() error {
+	all, err := v.Approvals.List(v.ctx(), v.who)
+	if err != nil {
+		return err
+	}
+	p := &ui.Approvals{Form: newForm()}
+	var sessions []string
+	for _, r := range all {
+		if r.Session != "" && len(sessions) == casesPerPage {
+			p.MoreCases++
+			continue
+		}
+		a := ui.Approval{At: timeFromNs(r.AtNs), Own: r.Own, LinkText: "View"}
+		if r.By != "" {
+			a.By = v.actorLabel(r.By)
+		}
+		if r.MayDecide && !r.Own {
+			a.LinkText = "Review"
+		}
+		if r.Session != "" {
+			describeCaseRequest(&a, &r)
+			p.Cases, sessions = append(p.Cases, a), append(sessions, r.Session)
+			continue
+		}
+		if err := v.describeChangeRequest(&a, &r); err != nil {
+			return err
+		}
+		if a.Own || !r.MayDecide {
+			a.Approve = nil
+		}
+		if !r.MayDecide {
+			a.Reject = nil
+		}
+		p.Changes = append(p.Changes, a)
+	}
+	labels, err := v.Subjects.Labels(v.ctx(), v.who, "approvals", sessions...)
+	if err != nil {
+		return err
+	}
+	for i, session := range sessions {
+		p.Cases[i].Name = labels[session].Name
+	}
+	return v.render("Approvals", p)
+}
+
+func describeCaseRequest(a *ui.Approval, r *approval.Request) {
+	a.Link, a.Reasons = "/console/cases/"+state.CaseID(r.Session), reasonBadges(r.Reasons)
+	switch r.Kind {
+	case approval.SecondReview:
+		a.Title, a.Icon, a.Text = "Second review", "queue", "One reviewer has decided. A second must decide without seeing that decision."
+	case approval.Acceptance:
+		a.Title, a.Icon, a.Text = "Accept a true match", "shield", "The customer is, or was judged to be, a true match on a watchlist, and would be approved."
+	case approval.Reversal:
+		a.Title, a.Icon, a.Text = "Reverse a true match", "shield", "A true match on a watchlist would become a false positive."
+	}
+}
+
+// describeChangeRequest says what a change of the configuration does. Changes whose review needs more than that, such
+// as a list's entries or a dry run of the models, are approved on their own page.
+func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Request) error {
+	switch r.Kind {
+	case approval.Rules, approval.Settings:
+		v.describePolicyRequest(a, r)
+	case approval.Retention:
+		a.Title, a.Icon, a.Text = "Retention periods", "archive", "The periods take effect a day after the approval."
+		was := "nothing is deleted automatically"
+		if r.Retention.Periods != nil {
+			was = periodsText(r.Retention.Periods)
+		}
+		a.Changes = []ui.ValueChange{{Path: "Kept after the end of a relationship", Was: was, Is: periodsText(r.Retention.Next)}}
+		if v.mayOpen("openRetention") {
+			a.Link, a.LinkText = "/console/retention", "See what is deleted"
+		}
+		a.Approve, a.Reject = &ui.Action{Path: "/console/retention/approve"}, &ui.Action{Path: "/console/retention/withdraw"}
+		for _, one := range periodViews(r.Retention.Next) {
+			a.Approve.Fields = append(a.Approve.Fields, ui.Pair{Name: one.Field, Value: strconv.Itoa(one.Months)})
+		}
+	case approval.ListVersion:
+		w := r.List.Waiting
+		a.Title, a.Icon, a.Link = "New version of the watchlist "+r.List.Name, "list", "/console/lists/"+r.List.Name
+		a.Text = fmt.Sprintf("%d entries added, %d changed, %d removed. %s", w.Added, w.Changed, w.Removed, toSentence(screening.WhyFourEyes(r.List)))
+	case approval.ListUndo:
+		a.Title, a.Icon, a.Link = "Undo on the watchlist "+r.List.Name, "list", "/console/lists/"+r.List.Name
+		if a.Text = "The previous version would be active again."; r.List.Before == nil {
+			a.Text = "No version would be active, and customers would not be compared with this list."
+		}
+		a.Text += " The request lapses after 24 hours."
+	case approval.ModelStep:
+		s, err := v.Migration.Status(v.ctx())
+		if err != nil {
+			return err
+		}
+		if s.Proposal != nil { // the proposer may belong to another tenant
+			a.By = s.ProposerName(v.Staff.Name)
+		}
+		a.Title, a.Icon, a.Link, a.Text = "Model migration", "model", modelsPath, toSentence(models.DescribeProposal(r.Models))
+	}
+	return nil
+}
+
+func (v *requestContext) describePolicyRequest(a *ui.Approval, r *approval.Request) {
+	path, n := "/console/"+string(r.Kind), r.Policy.Number
+	name, version := "Settings", fmt.Sprintf("version %d", n)
+	if a.Icon = "sliders"; r.Kind == approval.Rules {
+		name, a.Icon = "Rules", "rules"
+	}
+	if n == 0 {
+		version = "the default"
+	}
+	if r.Policy.Undo {
+		version = "roll back to " + version
+	}
+	a.Title, a.Link, a.LinkText = name+": "+version, fmt.Sprintf("%s?version=%d", path, n), "View"
+	if a.Changes = v.versionChanges(string(r.Kind), n); len(a.Changes) == 0 {
+		a.Text = "Only the text differs from the active version."
+	}
+	resolve := func(approve string) *ui.Action {
+		fields := []ui.Pair{{Name: "change", Value: strconv.FormatUint(r.Policy.Change, 10)}, {Name: "approve", Value: approve}}
+		return &ui.Action{Path: path + "/approval", Fields: fields}
+	}
+	a.Approve, a.Reject = resolve("yes"), resolve("no")
+}
