@@ -17,6 +17,8 @@ type Input struct {
 	Unit    string
 	Choices []string // the possible values; for Text, only suggestions
 	Default string
+	// ZeroIsDefault means that a document's 0 stands for the default.
+	ZeroIsDefault bool
 }
 
 // InputKind says how the text of an Input is read.
@@ -43,6 +45,9 @@ func (in *Input) format(value any) string {
 	case bool:
 		return map[bool]string{true: on, false: off}[value]
 	case float64:
+		if value == 0 && in.ZeroIsDefault {
+			return in.Default
+		}
 		if in.Kind == Rate {
 			return formatPercent(value)
 		}

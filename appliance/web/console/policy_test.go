@@ -92,7 +92,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 `
 	stored := func() string { return home.Admin.Do(t, "GET", "/v1/settings", nil).Want(t, 200).Text(t, "document") }
 	publish := func(text string) {
-		home.Admin.Do(t, "PUT", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})).Want(t, 200)
+		home.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": text})).Want(t, 200)
 	}
 	publish(byAPI)
 	anna, ben := employ(t, n, home, "Anna Meyer", access.TenantAdmin), employ(t, n, home, "Ben Meyer", access.Compliance)
@@ -108,7 +108,7 @@ branding: {texts: {de: {document.expired: "Bitte \"gültig\" & neu"}}}
 	b.shot("settings error")
 	b.fillSetting("thresholds.match_fmr.0.0", "0.01")
 	b.click(`[name="changes.second_person.0.0"][value=on]`)
-	b.sendDraft("#preview", `document.querySelector("#tried")?.innerText.includes("0.03% (default)")`)
+	b.sendDraft("#preview", `document.querySelector("#tried")?.innerText.includes("18 years (default)")`)
 	b.shot("settings preview")
 	b.accessible("settings preview", looks()...)
 
