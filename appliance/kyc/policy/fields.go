@@ -53,8 +53,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		rounded, _ := strconv.ParseFloat(formatRate(v), 64)
 		return []Input{{Kind: Rate, Unit: "%", Default: formatPercent(rounded)}}
 	}
-	number := func(n int, unit string) []Input {
-		return []Input{{Kind: Integer, Unit: unit, Default: strconv.Itoa(n)}}
+	period := func(n int, unit string) []Input {
+		return []Input{{Kind: Integer, Unit: unit, Default: strconv.Itoa(n), ZeroIsDefault: true}}
 	}
 	anyRate, toggle, text := []Input{{Kind: Rate, Unit: "%"}}, []Input{{Kind: Switch, Default: off}}, []Input{{Kind: Text}}
 	m := &models.Match
@@ -71,7 +71,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Section: "Documents and eligibility", Path: "documents", Label: "Accepted documents", Layout: Ticked, Otherwise: "all but visas, from any issuer",
 			Help:   "To limit a type to some issuers, list their three-letter codes, such as AUT, DEU.",
 			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
-		{Path: "minimum_age", Label: "Minimum age", Inputs: number(ruleset.DefaultMinimumAge, "years"),
+		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
 
 		{Section: "Review", Path: "review/minutes", Label: "Deadlines", Layout: Tuple, Inputs: deadlines,
@@ -85,7 +85,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "The share of customers who raise an alert although no list means them. A lower rate misses more spellings."},
 		{Path: "screening/pep_alert_rate", Label: "False PEP alerts", Inputs: anyRate, Otherwise: alertDefault(match.AlertPEP),
 			Help: "The same for lists of politically exposed persons."},
-		{Path: "screening/unavailable_after_days", Label: "Maximum age of a list", Inputs: number(int(screening.DefaultMaxAge/(24*time.Hour)), "days"),
+		{Path: "screening/unavailable_after_days", Label: "Maximum age of a list", Inputs: period(int(screening.DefaultMaxAge/(24*time.Hour)), "days"),
 			Help: "If a list was not updated for this long, customers count as not screened."},
 		{Path: "screening/required", Label: "Required lists", Inputs: []Input{{Kind: Several, Choices: known}}, Otherwise: "none",
 			Help: "While one of these is not active, every customer goes to review."},
@@ -96,13 +96,15 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 
 		{Section: "Four-eyes approval", Path: "changes/second_person", Label: "Approve every change", Inputs: toggle,
 			Help: "A second person must approve each change of the rules or the settings."},
-		{Path: "four_eyes/cooling_off_hours", Label: "Cooling-off period", Inputs: number(state.MinCoolingOffHours, "hours"),
+		{Path: "four_eyes/cooling_off_hours", Label: "Cooling-off period", Inputs: period(state.MinCoolingOffHours, "hours"),
 			Help: "For this long, an account and whoever created or reset it count as one person. Shortening it needs approval."},
 		{Path: "four_eyes/refuse_same_creator", Label: "Refuse accounts with one creator", Inputs: toggle,
 			Help: "Two new accounts that one person created cannot approve for each other. If off, that only raises an alarm."},
 
-		{Section: "Branding", Path: "branding/name", Label: "Organisation name", Inputs: text, Otherwise: "Gatehouse", Help: "Shown at the top of the navigation."},
-		{Path: "branding/colour", Label: "Colour", Inputs: text, Otherwise: "the colour of Gatehouse", Help: "Written as #14507a. White text must be readable on it."},
+		{Section: "Branding", Path: "branding/name", Label: "Organisation name", Inputs: text, Otherwise: "Gatehouse",
+			Help: "Shown at the top of the navigation."},
+		{Path: "branding/colour", Label: "Colour", Inputs: text, Otherwise: "the colour of Gatehouse",
+			Help: "Written as #14507a. White text must be readable on it."},
 		{Path: "branding/texts", Label: "Texts for customers", Layout: Keyed, Keys: 2, Otherwise: "the built-in texts",
 			Help: "Replace what a customer is told for a reason, in one language.",
 			Inputs: []Input{{Label: "Language", Kind: Choice, Choices: texts.Tags()}, {Label: "Reason", Kind: Text, Choices: texts.English().Codes()},
@@ -114,7 +116,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "connectors", Label: "Connectors", Layout: Listed, Otherwise: "none",
 			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",
 			Inputs: []Input{{Key: "name", Label: "Name", Kind: Text}, {Key: "url", Label: "URL", Kind: Text},
-				{Key: "timeout_seconds", Label: "Timeout", Kind: Integer, Unit: "s"}, {Key: "send", Label: "Fields to send", Kind: Several, Choices: connector.Fields()}}},
+				{Key: "timeout_seconds", Label: "Timeout", Kind: Integer, Unit: "s"},
+				{Key: "send", Label: "Fields to send", Kind: Several, Choices: connector.Fields()}}},
 	}, nil
 }
 

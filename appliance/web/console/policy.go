@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -149,7 +150,7 @@ func showDraft(p *ui.Policy, d *policyDraft, mistakes strictyaml.Mistakes) {
 		one := ui.DocumentError{Text: m.Text}
 		for _, f := range d.form {
 			if text := f.Explain(m); text != "" {
-				one = ui.DocumentError{Field: fieldName(&f), Label: f.Label, Text: text}
+				one = ui.DocumentError{Field: fieldName(&f), Label: f.Label, Text: strings.TrimPrefix(text, f.Label+" ")}
 			}
 		}
 		p.Mistakes = append(p.Mistakes, one)

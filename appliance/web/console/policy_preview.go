@@ -149,7 +149,8 @@ func changePolicy(kind string) func(*requestContext) error {
 		return v.handleDraft(kind, false, func(d *policyDraft, seen uint64, idem *proposal.Idempotency) error {
 			const advice = "preview your draft again, then publish it"
 			if v.r.PostForm.Get("previewed") != draftDigest(d.text, seen) {
-				return problem.New(problem.BadValue, "the draft has changed since its preview, so it was not published").WithField("document").WithAdvice(advice)
+				return problem.New(problem.BadValue, "the draft has changed since its preview, so it was not published").
+					WithField("document").WithAdvice(advice)
 			}
 			beside, err := v.versionBeside(kind)
 			if err != nil {
