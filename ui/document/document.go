@@ -5,8 +5,13 @@
 //
 // A PDF file is made in steps: layout turns blocks into rows, with texts from shaper and wrap; paginator draws the
 // rows on pages; file writes the objects. Shaping is that of go-text/typesetting, and TrueType subsetting that
-// of tdewolff/font. These are the libraries below tdewolff/canvas, which cannot be linked itself: it imports a
-// module that has no licence file, and one under the LGPL.
+// of tdewolff/font.
+//
+// The package writes the objects and CFF subsets itself, because a writer must place shaped glyphs, keep their text
+// and embed the CFF fonts that are usual for Chinese, Japanese and Korean. tdewolff/canvas drops the offsets of marks,
+// derives a glyph's text from the font's character map, and imports a module without a licence file (srwiley/scanx)
+// and one under the LGPL (benoitkugler/textprocessing). go-pdf/fpdf, signintech/gopdf and pdfcpu draw characters
+// rather than shaped glyphs, and refuse CFF fonts. PDFium cannot write bookmarks or a title.
 package document
 
 import (
