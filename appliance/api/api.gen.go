@@ -1601,8 +1601,14 @@ type Client struct {
 	Credential ClientCredential `json:"credential"`
 	Id         string           `json:"id"`
 	Name       string           `json:"name"`
-	RevokedAt  *time.Time       `json:"revoked_at,omitempty"`
-	Roles      []Role           `json:"roles"`
+
+	// OverlapEndsAt When the old keys stop working, or stopped
+	OverlapEndsAt *time.Time `json:"overlap_ends_at,omitempty"`
+	RevokedAt     *time.Time `json:"revoked_at,omitempty"`
+	Roles         []Role     `json:"roles"`
+
+	// RotatedAt When the API key was last replaced
+	RotatedAt *time.Time `json:"rotated_at,omitempty"`
 }
 
 // ClientCredential defines model for ClientCredential.
@@ -3027,6 +3033,24 @@ type Provider struct {
 	Scopes *[]string `json:"scopes,omitempty"`
 }
 
+// ProviderCheck defines model for ProviderCheck.
+type ProviderCheck struct {
+	Findings []ProviderFinding `json:"findings"`
+
+	// Passed All findings are warnings
+	Passed bool `json:"passed"`
+}
+
+// ProviderFinding defines model for ProviderFinding.
+type ProviderFinding struct {
+	// Field The member of the request to look at
+	Field string `json:"field"`
+	Text  string `json:"text"`
+
+	// Warning A sign-in may work nevertheless
+	Warning bool `json:"warning"`
+}
+
 // ProviderGroup defines model for ProviderGroup.
 type ProviderGroup struct {
 	// Name As the provider has it
@@ -3294,6 +3318,12 @@ type Review struct {
 
 // Role defines model for Role.
 type Role string
+
+// RotationRequest defines model for RotationRequest.
+type RotationRequest struct {
+	// OverlapHours How long the old key keeps working; 168 if left out
+	OverlapHours *int `json:"overlap_hours,omitempty"`
+}
 
 // ScoreHistogram defines model for ScoreHistogram.
 type ScoreHistogram struct {
@@ -4595,6 +4625,11 @@ type CreateClientParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// RotateClientKeyParams defines parameters for RotateClientKey.
+type RotateClientKeyParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // AddConnectorSecretParams defines parameters for AddConnectorSecret.
 type AddConnectorSecretParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -4694,6 +4729,11 @@ type ShadowModelsParams struct {
 
 // WithdrawModelsParams defines parameters for WithdrawModels.
 type WithdrawModelsParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
+// CheckProviderParams defines parameters for CheckProvider.
+type CheckProviderParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
@@ -5045,6 +5085,9 @@ type CreateClientJSONRequestBody = ClientRequest
 // SetBranchJSONRequestBody defines body for SetBranch for application/json ContentType.
 type SetBranchJSONRequestBody = BranchRequest
 
+// RotateClientKeyJSONRequestBody defines body for RotateClientKey for application/json ContentType.
+type RotateClientKeyJSONRequestBody = RotationRequest
+
 // InviteNodeJSONRequestBody defines body for InviteNode for application/json ContentType.
 type InviteNodeJSONRequestBody = InvitationRequest
 
@@ -5107,6 +5150,9 @@ type WithdrawModelsJSONRequestBody = ModelStep
 
 // SetProviderJSONRequestBody defines body for SetProvider for application/json ContentType.
 type SetProviderJSONRequestBody = ProviderRequest
+
+// CheckProviderJSONRequestBody defines body for CheckProvider for application/json ContentType.
+type CheckProviderJSONRequestBody = ProviderRequest
 
 // ControlRescreeningJSONRequestBody defines body for ControlRescreening for application/json ContentType.
 type ControlRescreeningJSONRequestBody = RescreeningControl

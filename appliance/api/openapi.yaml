@@ -1029,6 +1029,57 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/clients/{client}/keys:
+    parameters:
+      - {$ref: "#/components/parameters/Version"}
+      - {name: client, in: path, required: true, schema: {type: string, maxLength: 64}}
+    post:
+      operationId: rotateClientKey
+      x-roles: [tenant_admin]
+      x-audit: client.rotate
+      x-client: RotateClientKey
+      tags: [administration]
+      summary: Replace a client's API key
+      description: |
+        The client keeps its id and roles. Its old keys work until the overlap is over; a
+        repeated rotation never extends an overlap. Only a platform_admin can rotate the key
+        of a platform_admin. A client that rotates its own key needs an overlap.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RotationRequest"}
+            example: {overlap_hours: 48}
+      responses:
+        "201": {description: Replaced; the key is shown only once, content: {application/json: {schema: {$ref: "#/components/schemas/Enrolled"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: endClientOverlap
+      x-roles: [tenant_admin]
+      x-audit: client.rotate
+      x-client: EndClientOverlap
+      tags: [administration]
+      summary: Stop a client's old API keys immediately
+      description: A client that ends its own overlap must call with its new key.
+      responses:
+        "200": {description: Only the newest key works, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/clients/{client}:
     parameters: [{$ref: "#/components/parameters/Version"}]
     delete:
@@ -1233,6 +1284,37 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/provider/check:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: checkProvider
+      x-roles: [tenant_admin]
+      x-audit: tenant.provider.test
+      x-client: CheckProvider
+      tags: [administration]
+      summary: Try an identity provider's settings without storing them
+      description: |
+        The node that you call fetches the discovery document and the signing keys, and
+        redeems an invented code to learn whether the provider accepts the client and its
+        secret. Only a real sign-in shows whether the redirect address and the groups are right.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ProviderRequest"}
+            example: {issuer: "https://localhost/realms/staff", client: "gatehouse", groups: [{name: "kyc-review", role: reviewer}]}
+      responses:
+        "200": {description: Checked, content: {application/json: {schema: {$ref: "#/components/schemas/ProviderCheck"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/provider:
@@ -4399,6 +4481,8 @@ components:
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string}
         credential: {$ref: "#/components/schemas/ClientCredential"}
+        rotated_at: {type: string, format: date-time, description: When the API key was last replaced}
+        overlap_ends_at: {type: string, format: date-time, description: "When the old keys stop working, or stopped"}
         created_at: {type: string, format: date-time}
         revoked_at: {type: string, format: date-time}
     BranchRequest:
@@ -4619,6 +4703,24 @@ components:
       type: object
       required: [tenants]
       properties: {tenants: {type: array, items: {$ref: "#/components/schemas/Tenant"}}}
+    RotationRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        overlap_hours: {type: integer, minimum: 0, maximum: 2160, description: How long the old key keeps working; 168 if left out}
+    ProviderCheck:
+      type: object
+      required: [passed, findings]
+      properties:
+        passed: {type: boolean, description: All findings are warnings}
+        findings: {type: array, items: {$ref: "#/components/schemas/ProviderFinding"}}
+    ProviderFinding:
+      type: object
+      required: [field, text, warning]
+      properties:
+        field: {type: string, description: The member of the request to look at}
+        text: {type: string}
+        warning: {type: boolean, description: A sign-in may work nevertheless}
     Enrolled:
       type: object
       required: [tenant, client]

@@ -210,6 +210,20 @@ func (c *Client) CreateClient(ctx context.Context, key string, body api.ClientRe
 	return doJSON[api.Enrolled](ctx, c, r)
 }
 
+// RotateClientKey calls POST /v1/clients/{client}/keys: Replace a client's API key.
+func (c *Client) RotateClientKey(ctx context.Context, key, client string, body api.RotationRequest) (*api.Enrolled, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "clients", client, "keys"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Enrolled](ctx, c, r)
+}
+
+// EndClientOverlap calls DELETE /v1/clients/{client}/keys: Stop a client's old API keys immediately.
+func (c *Client) EndClientOverlap(ctx context.Context, client string) (*api.Client, error) {
+	return doJSON[api.Client](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "clients", client, "keys"}})
+}
+
 // ChangeUser calls PUT /v1/users/{user}: Change a user's roles.
 func (c *Client) ChangeUser(ctx context.Context, user string, body api.UserRoles) (*api.User, error) {
 	r, err := request{method: http.MethodPut, path: []string{"v1", "users", user}}.withJSON(body)
@@ -227,6 +241,15 @@ func (c *Client) DisableUser(ctx context.Context, user string) (*api.User, error
 // SignOutUser calls DELETE /v1/users/{user}/logins: Sign a user out everywhere.
 func (c *Client) SignOutUser(ctx context.Context, user string) (*api.User, error) {
 	return doJSON[api.User](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "users", user, "logins"}})
+}
+
+// CheckProvider calls POST /v1/provider/check: Try an identity provider's settings without storing them.
+func (c *Client) CheckProvider(ctx context.Context, key string, body api.ProviderRequest) (*api.ProviderCheck, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "provider", "check"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.ProviderCheck](ctx, c, r)
 }
 
 // Provider calls GET /v1/provider: The identity provider that signs in the tenant's staff.

@@ -136,6 +136,7 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoCase, v.tenant, commands.Type_JUDGE_HITS, &commands.JudgeHits{Session: "ses_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_CHANGE_CONNECTOR_SECRET, &commands.ChangeConnectorSecret{})
 	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
+	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
 	v.done(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})
 	v.done(state.Malformed, v.tenant, commands.Type_CONTROL_RESCREENING, &commands.ControlRescreening{})

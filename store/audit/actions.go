@@ -199,6 +199,7 @@ const (
 	TenantChange  Action = "tenant.change"
 	TenantCreate  Action = "tenant.create"
 	TenantDelete  Action = "tenant.delete"
+	ProviderTest  Action = "tenant.provider.test"
 	TenantSuspend Action = "tenant.suspend"
 
 	UpgradeInstall  Action = "upgrade.install"
@@ -379,6 +380,7 @@ var actionDescriptions = []actionDescription{
 	{action: TenantChange, text: "the settings of a tenant were changed"},
 	{action: TenantCreate, text: "a tenant was created"},
 	{action: TenantDelete, text: "a tenant was deleted and its key destroyed"},
+	{action: ProviderTest, text: "the settings of an identity provider were tried", since: 5},
 	{action: TenantSuspend, text: "a tenant was suspended"},
 	{action: UpgradeInstall, text: "a version of the program was installed"},
 	{action: UpgradeRollback, text: "an earlier version of the program was installed again"},

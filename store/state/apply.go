@@ -98,6 +98,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setBranch(p)
 	case *command.RevokeClient:
 		return a.revokeClient(p)
+	case *command.RotateClientKey:
+		return a.rotateClientKey(p)
 	case *command.CreateSession:
 		return a.createSession(p)
 	case *command.AddEvidence:

@@ -41,11 +41,12 @@ func (c *checker) checkCredentials() error {
 	return c.eachRow(credentials, nil, func(k, v []byte) error {
 		parts, owner := splitKey(k, 2), splitKey(v, 2)
 		r := loadOrNil[command.Client](c, clients, owner...)
-		hash := r.GetKey()
+		hashes := keyHashes(r)
 		if parts[0] == byCertificate {
-			hash = r.GetCertificate()
+			hashes = []string{string(r.GetCertificate())}
 		}
-		return c.expect(r != nil && r.RevokedNs == 0 && string(hash) == parts[1], "client", describeRow(credentials, k), "the credential belongs to no client")
+		owned := r != nil && r.RevokedNs == 0 && slices.Contains(hashes, parts[1])
+		return c.expect(owned, "client", describeRow(credentials, k), "the credential belongs to no client")
 	})
 }
 

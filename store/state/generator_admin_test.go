@@ -180,6 +180,10 @@ func (g *generator) tenantMove() {
 		id := g.name("cli")
 		g.step(g.asStaff(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)})))
 		g.step(g.setBranch(oneOf(g, id, "cli_admin"), oneOf(g, "", "Harbour", state.BranchStaff)))
+		for range g.r.IntN(4) {
+			g.step(g.asStaff(g.command(command.Type_ROTATE_CLIENT_KEY, "ten_a",
+				&command.RotateClientKey{Client: id, Key: oneOf(g, hash(g.name("key")), hash(g.name("key")), nil), OverlapNs: oneOf[int64](g, 0, day)})))
+		}
 		g.step(g.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: id}))
 	}
 }

@@ -122,7 +122,7 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 		if c.GetIssuer() != nil {
 			issuers = append(issuers, c.Issuer)
 		}
-		return c.GetCreatedNs(), issuers, err
+		return c.GetCreatedNs(), append(issuers, c.GetRotatedBy()...), err
 	}
 	u, err := load[command.User](a, users, key(a.Tenant, id))
 	if errors.Is(err, ErrNotFound) {
@@ -163,9 +163,14 @@ func (a *applier) recordIssuers(old, u *command.User) error {
 	if by.Id == "" || by.Id == u.Id {
 		return nil
 	}
-	u.Issuers = append(slices.DeleteFunc(u.Issuers, func(o *command.Issuer) bool { return o.Id == by.Id }), by)
-	u.Issuers = u.Issuers[max(0, len(u.Issuers)-maxIssuers):]
+	u.Issuers = appendIssuer(u.Issuers, by)
 	return nil
+}
+
+// appendIssuer makes by the latest of at most maxIssuers issuers.
+func appendIssuer(all []*command.Issuer, by *command.Issuer) []*command.Issuer {
+	all = append(slices.DeleteFunc(all, func(o *command.Issuer) bool { return o.Id == by.Id }), by)
+	return all[max(0, len(all)-maxIssuers):]
 }
 
 // SupportsFourEyes reports whether the cluster records issuers and enforces the four_eyes settings.

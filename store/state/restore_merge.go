@@ -259,11 +259,11 @@ func (h *restoreMerger) mergeClients() error {
 		now, err := load[command.Client](h.newestRows, clients, k)
 		if err == nil && now.RevokedNs == 0 {
 			led = led || slices.Contains(c.Roles, PlatformAdmin)
-			return nil
+			return h.mergeClientKeys(c, now)
 		}
 		h.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
 		a := h.newApplier(c.Tenant)
-		a.del(credentials, key(byKey, string(c.Key)))
+		a.unindexKeys(c)
 		a.del(credentials, key(byCertificate, string(c.Certificate)))
 		c.RevokedNs = max(now.GetRevokedNs(), 1)
 		if err := a.store(clients, k, c); err != nil {

@@ -116,9 +116,7 @@ func (a *applier) createClient(tenant string, c *command.Client) error {
 			return refuse(Exists)
 		}
 	}
-	if len(c.Key) > 0 {
-		a.put(credentials, key(byKey, string(c.Key)), k)
-	}
+	a.indexKeys(c)
 	if len(c.Certificate) > 0 {
 		a.put(credentials, key(byCertificate, string(c.Certificate)), k)
 	}
@@ -162,9 +160,7 @@ func (a *applier) revokeClient(p *command.RevokeClient) error {
 		}
 	}
 	c.RevokedNs = max(a.ProposedAtNs, 1)
-	if len(c.Key) > 0 {
-		a.del(credentials, key(byKey, string(c.Key)))
-	}
+	a.unindexKeys(c)
 	if len(c.Certificate) > 0 {
 		a.del(credentials, key(byCertificate, string(c.Certificate)))
 	}

@@ -52,7 +52,7 @@ func (v *View) Client(tenant, id string) (*command.Client, error) {
 	return load[command.Client](v, clients, key(tenant, id))
 }
 
-// ClientByKey finds the client whose API key has this SHA-256.
+// ClientByKey finds the client whose API key has this SHA-256. The key may be an old one: see KeyWorks.
 func (v *View) ClientByKey(hash [32]byte) (*command.Client, error) {
 	return v.clientByCredential(byKey, hash)
 }

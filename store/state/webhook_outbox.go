@@ -193,6 +193,10 @@ func (a *applier) recordDeliveries(p *command.SettleNotices) error {
 	return nil
 }
 
+// sinceResendWaiting is the version from which a request to resend everything also covers the events that wait for
+// their next attempt.
+const sinceResendWaiting = 5
+
 // resendWebhookEvents moves the named abandoned events, or all of them, to the end of the outbox.
 func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 	w, err := a.loadWebhook(p.Webhook)
@@ -209,6 +213,9 @@ func (a *applier) resendWebhookEvents(p *command.ResendNotices) error {
 	}
 	count := b.GivenUp
 	if len(p.Notices) == 0 {
+		if a.isVersionActive(sinceResendWaiting) {
+			b.Resends++
+		}
 		b.Again = b.GivenUp
 		if err := a.requeueBatch(webhook, b); err != nil {
 			return err

@@ -337,7 +337,7 @@ func (s *Service) Revoke(ctx context.Context, c access.Caller, client string) (*
 		return nil, proposal.Refusal(state.NoClient)
 	case err != nil:
 		return nil, err
-	case slices.Contains(row.Roles, state.PlatformAdmin) && !c.HasRole(access.PlatformAdmin):
+	case !MayManage(c, row):
 		return nil, problem.New(problem.Forbidden, "only a platform_admin can revoke a platform_admin").WithField("client")
 	}
 	if _, err := s.Propose(ctx, c, command.Type_REVOKE_CLIENT, &command.RevokeClient{Client: client}, nil,

@@ -87,19 +87,7 @@ func (s *Service) discoverProvider(ctx context.Context, tenant string) (*provide
 	if one != nil && proto.Equal(one.row, row) && s.Now().Sub(one.asked) < discoveryTTL {
 		return one, nil
 	}
-	one = &provider{tenant: t, row: row, asked: s.Now()}
-	if len(row.Secret) > 0 {
-		k, err := s.Keys.Tenant(t.Id, t.Key)
-		if err != nil {
-			return nil, err
-		}
-		b, err := k.Open(providerPlace(t.Id), row.Secret)
-		if err != nil {
-			return nil, err
-		}
-		one.secret = string(b)
-	}
-	if one.transport, err = newProviderTransport(s.Allow, row.Authority, s.Now); err != nil {
+	if one, err = s.newProvider(t, row); err != nil {
 		return nil, err
 	}
 	if one.Provider, err = oidc.NewProvider(one.transport.clientContext(ctx), row.Issuer); err != nil {
@@ -112,6 +100,24 @@ func (s *Service) discoverProvider(ctx context.Context, tenant string) (*provide
 	}
 	s.providers.all[t.Id] = one
 	return one, nil
+}
+
+// newProvider returns a provider that is ready for discovery.
+func (s *Service) newProvider(t *command.Tenant, row *command.Provider) (one *provider, err error) {
+	one = &provider{tenant: t, row: row, asked: s.Now()}
+	if len(row.Secret) > 0 {
+		k, err := s.Keys.Tenant(t.Id, t.Key)
+		if err != nil {
+			return nil, err
+		}
+		b, err := k.Open(providerPlace(t.Id), row.Secret)
+		if err != nil {
+			return nil, err
+		}
+		one.secret = string(b)
+	}
+	one.transport, err = newProviderTransport(s.Allow, row.Authority, s.Now)
+	return one, err
 }
 
 func providerPlace(tenant string) keys.FieldLocation {
@@ -242,8 +248,11 @@ func newProviderTransport(allow egress.Networks, authority string, now func() ti
 
 // clientContext returns a context that makes the OIDC and OAuth2 libraries use this transport.
 func (l *providerTransport) clientContext(ctx context.Context) context.Context {
-	return oidc.ClientContext(ctx, &http.Client{Transport: l, Timeout: providerTimeout,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }})
+	return oidc.ClientContext(ctx, l.client())
+}
+
+func (l *providerTransport) client() *http.Client {
+	return &http.Client{Transport: l, Timeout: providerTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }
 
 // RoundTrip records the provider's clock offset and limits the size of the response.

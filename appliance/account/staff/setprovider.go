@@ -32,7 +32,7 @@ type ProviderSettings struct {
 	Name      string // display name; default: the issuer's host
 	Issuer    string
 	Client    string
-	Secret    *string          // nil keeps the current secret
+	Secret    *string          // nil keeps the current secret; empty removes it
 	Authority string           // CA certificates in PEM; empty: system roots only
 	Claim     string           // claim that lists the groups; default: "groups"
 	Groups    []*command.Group // maps groups to roles
@@ -55,6 +55,30 @@ func (s *Service) Provider(ctx context.Context, c access.Caller) (row *command.P
 // SetProvider sets the identity provider of the caller's tenant. Users signed in through the previous one are
 // signed out.
 func (s *Service) SetProvider(ctx context.Context, c access.Caller, n ProviderSettings) (*command.Provider, error) {
+	p, err := s.providerRow(c, n)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.checkWayBack(ctx, c); err != nil {
+		return nil, err
+	}
+	e := providerChangeEvent(c, "set")
+	e.Facts["host"] = issuerHost(p)
+	_, err = s.Propose(ctx, c, command.Type_SET_PROVIDER, &command.SetProvider{Provider: p}, nil, e)
+	return p, err
+}
+
+// issuerHost returns the part of a provider's address that the audit log records.
+func issuerHost(p *command.Provider) string {
+	u, err := url.Parse(p.Issuer)
+	if err != nil {
+		return ""
+	}
+	return u.Host
+}
+
+// providerRow validates the settings and builds their row, without storing it.
+func (s *Service) providerRow(c access.Caller, n ProviderSettings) (*command.Provider, error) {
 	p := &command.Provider{Tenant: c.Tenant, Issuer: n.Issuer, Client: n.Client, Authority: n.Authority, Claim: n.Claim,
 		CreatedBy: c.Client, CreatedNs: s.Now().UnixNano()}
 	u, err := s.checkIssuer(n.Issuer)
@@ -101,12 +125,7 @@ func (s *Service) SetProvider(ctx context.Context, c access.Caller, n ProviderSe
 	if err := s.checkClusterKeeps(p); err != nil {
 		return nil, err
 	}
-	if p.Secret, err = s.providerSecret(c, n); err != nil {
-		return nil, err
-	}
-	e := providerChangeEvent(c, "set")
-	e.Facts["host"] = u.Host
-	_, err = s.Propose(ctx, c, command.Type_SET_PROVIDER, &command.SetProvider{Provider: p}, nil, e)
+	p.Secret, err = s.providerSecret(c, n)
 	return p, err
 }
 
@@ -179,6 +198,9 @@ func (s *Service) providerSecret(c access.Caller, n ProviderSettings) ([]byte, e
 		}
 		return old.GetSecret(), err
 	}
+	if *n.Secret == "" {
+		return nil, nil
+	}
 	t, err := s.tenant(c.Tenant)
 	if err != nil {
 		return nil, err
@@ -195,6 +217,9 @@ func (s *Service) providerSecret(c access.Caller, n ProviderSettings) ([]byte, e
 func (s *Service) RemoveProvider(ctx context.Context, c access.Caller) (*command.Provider, error) {
 	p, err := s.Provider(ctx, c)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.checkWayBack(ctx, c); err != nil {
 		return nil, err
 	}
 	_, err = s.Propose(ctx, c, command.Type_SET_PROVIDER, &command.SetProvider{}, nil, providerChangeEvent(c, "removed"))

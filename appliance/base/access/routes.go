@@ -80,9 +80,10 @@ type Caller struct {
 	Client  string // client or user ID; empty if unauthenticated
 	Tenant  string
 	Roles   []Role
-	Authn   string // authentication method; empty for the node itself
-	Request string // request ID
-	Route   string // method and path in the route table
+	Authn   string   // authentication method; empty for the node itself
+	KeyHash [32]byte // SHA-256 of the API key, if Authn is ByKey
+	Request string   // request ID
+	Route   string   // method and path in the route table
 	Purpose string
 	First   bool   // the request names no API version, so it gets version 1 responses
 	Test    string // purpose of a test tenant (state.SpecimenTenant, state.LoadTestTenant); empty in production

@@ -43,6 +43,7 @@ type endpointQueue struct {
 	due      dueHeap // session queues without a request in flight
 	inFlight int
 	failing  time.Time // start of the current outage; zero if deliveries succeed
+	resends  uint64    // Backlog.Resends when it was last read
 }
 
 // sessionQueue holds a session's pending events, oldest first.
@@ -75,7 +76,7 @@ func (l *endpointQueue) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for ctx.Err() == nil {
-		if err := l.loadOutbox(); err != nil {
+		if err := errors.Join(l.loadOutbox(), l.noticeResend()); err != nil {
 			l.Log.Warn("the outbox of a webhook cannot be read", "webhook", l.webhook, "error", err)
 		}
 		now, idle := l.Now(), pollInterval
@@ -125,6 +126,25 @@ func (l *endpointQueue) loadOutbox() error {
 			return nil
 		}
 	}
+}
+
+// noticeResend ends the pauses between attempts if somebody has asked to resend everything.
+func (l *endpointQueue) noticeResend() error {
+	return l.State.View(func(v *state.View) error {
+		b, err := v.Backlog(l.tenant, l.webhook)
+		if err == nil && b.Resends != l.resends {
+			l.resends = b.Resends
+			l.makeAllDue(l.Now())
+		}
+		return err
+	})
+}
+
+func (l *endpointQueue) makeAllDue(now time.Time) {
+	for _, a := range l.due {
+		a.at = now
+	}
+	heap.Init(&l.due)
 }
 
 // startAttempt starts delivering the first event of a session queue. When ctx ends, the request gets a grace
@@ -225,10 +245,7 @@ func (l *endpointQueue) finishAttempt(o attemptResult) {
 		l.settler.add(&command.Settled{Tenant: l.tenant, Webhook: l.webhook, Number: w.number})
 		l.pop(a)
 		if !l.failing.IsZero() && now.Sub(l.failing) >= outageThreshold {
-			for _, other := range l.due {
-				other.at = now
-			}
-			heap.Init(&l.due)
+			l.makeAllDue(now)
 		}
 		l.failing = time.Time{}
 	}

@@ -154,6 +154,15 @@ func (n *Notifier) Webhooks(ctx context.Context, c access.Caller) (all []*Webhoo
 	return all, err
 }
 
+// Webhook returns a webhook of the caller's tenant.
+func (n *Notifier) Webhook(ctx context.Context, c access.Caller, webhook string) (*Webhook, error) {
+	if err := n.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	w, _, err := n.loadWebhook(c.Tenant, webhook)
+	return w, err
+}
+
 // Change sets a webhook's URL and event types. Pending events go to the new URL.
 func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, types []string) (*Webhook, error) {
 	if err := cmp.Or(n.CheckAddress(address), checkTypes(types)); err != nil {
@@ -213,7 +222,8 @@ func (n *Notifier) Remove(ctx context.Context, c access.Caller, webhook string) 
 	return w, err
 }
 
-// Resend requeues the named abandoned events, or all of them if notices is empty.
+// Resend requeues the named abandoned events. If notices is empty it requeues all of them, and the events that
+// wait for their next attempt are tried at once.
 func (n *Notifier) Resend(ctx context.Context, c access.Caller, webhook string, notices []string, idem *proposal.Idempotency) (*Webhook, error) {
 	if _, _, err := n.loadWebhook(c.Tenant, webhook); err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/account/staff"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
@@ -23,6 +24,7 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
+	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -36,6 +38,7 @@ type Config struct {
 	AuditLog *auditlog.Service
 	Members  *membership.Service
 	Staff    *staff.Service
+	Webhooks *webhook.Notifier
 	State    *state.State
 	Log      *slog.Logger
 	Now      func() time.Time
@@ -47,6 +50,8 @@ type Config struct {
 	Receive func(http.ResponseWriter, *http.Request, access.Caller, ...string) (*screening.Upload, map[string]string, error)
 	// ReceivePack imports the model pack in a multipart form, under an idempotency key.
 	ReceivePack func(http.ResponseWriter, *http.Request, access.Caller, *string) error
+	// Profile returns a client's profile without a key, for somebody who has opened the console at host.
+	Profile func(host string) (api.Profile, error)
 	// ScreenFile screens the file of a form and streams the result, as the API does.
 	ScreenFile func(http.ResponseWriter, *http.Request, access.Caller) error
 	// ExportSubject responds with the archive of a person's data, as the API does.

@@ -308,8 +308,11 @@ func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
 		if !strings.EqualFold(scheme, "Bearer") || bad != nil { // RFC 9110, 11.1
 			return problem.New(problem.Unauthorized, "%v", access.ErrKey)
 		}
-		c.Authn = access.ByKey
+		c.Authn, c.KeyHash = access.ByKey, hash
 		err = g.Sources.State.View(func(v *state.View) (err error) { row, err = v.ClientByKey(hash); return err })
+		if err == nil && !state.KeyWorks(row, hash, g.Now().UnixNano()) {
+			return problem.New(problem.Unauthorized, "the API key was replaced, and its overlap is over").WithAdvice("use the client's new key")
+		}
 	case r.TLS != nil && len(r.TLS.PeerCertificates) > 0:
 		cert := r.TLS.PeerCertificates[0]
 		if now := g.Now(); now.After(cert.NotAfter) || now.Before(cert.NotBefore) {

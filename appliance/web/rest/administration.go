@@ -47,6 +47,10 @@ func clientResponse(c *command.Client) api.Client {
 	if len(c.Certificate) > 0 {
 		out.Credential = api.ClientCredentialCertificate
 	}
+	out.RotatedAt = optionalTime(c.RotatedNs)
+	if n := len(c.OldKeys); n > 0 && c.RevokedNs == 0 {
+		out.OverlapEndsAt = optionalTime(c.OldKeys[n-1].UntilNs) // the newest ends last
+	}
 	for _, r := range c.Roles {
 		out.Roles = append(out.Roles, api.Role(r))
 	}

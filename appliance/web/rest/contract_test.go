@@ -198,6 +198,8 @@ func TestExamples(t *testing.T) {
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")
 	send(admin, "changeUser", map[string]string{"user": user}).Want(t, 200)
 	send(admin, "setProvider", nil).Want(t, 200)
+	send(admin, "checkProvider", nil).Want(t, 200) // its host is not on the node's allowlist
+	send(admin, "rotateClientKey", map[string]string{"client": n.Home.NewKey(t, access.Monitor).ID}).Want(t, 201)
 	send(admin, "inviteNode", nil).Want(t, 201)
 	send(admin, "transferLeadership", nil).Refused(t, "cluster-state") // the cluster has one node
 	self := admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")

@@ -140,6 +140,12 @@ type ServerInterface interface {
 	// SetBranch Set the branch under which a client's sessions are counted
 	// (PUT /v1/clients/{client}/branch)
 	SetBranch(w http.ResponseWriter, r *http.Request, client string)
+	// EndClientOverlap Stop a client's old API keys immediately
+	// (DELETE /v1/clients/{client}/keys)
+	EndClientOverlap(w http.ResponseWriter, r *http.Request, client string)
+	// RotateClientKey Replace a client's API key
+	// (POST /v1/clients/{client}/keys)
+	RotateClientKey(w http.ResponseWriter, r *http.Request, client string, params RotateClientKeyParams)
 	// GetCluster Status of the nodes, and what needs to be done
 	// (GET /v1/cluster)
 	GetCluster(w http.ResponseWriter, r *http.Request)
@@ -272,6 +278,9 @@ type ServerInterface interface {
 	// SetProvider Have an identity provider sign in the tenant's staff
 	// (PUT /v1/provider)
 	SetProvider(w http.ResponseWriter, r *http.Request)
+	// CheckProvider Try an identity provider's settings without storing them
+	// (POST /v1/provider/check)
+	CheckProvider(w http.ResponseWriter, r *http.Request, params CheckProviderParams)
 	// GetSecurityReport The evidence for an ISO 27001 audit
 	// (GET /v1/reports/iso27001)
 	GetSecurityReport(w http.ResponseWriter, r *http.Request, params GetSecurityReportParams)
@@ -2140,6 +2149,82 @@ func (siw *ServerInterfaceWrapper) SetBranch(w http.ResponseWriter, r *http.Requ
 	handler.ServeHTTP(w, r)
 }
 
+// EndClientOverlap operation middleware
+func (siw *ServerInterfaceWrapper) EndClientOverlap(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "client" -------------
+	var client string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "client", r.PathValue("client"), &client, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "client", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.EndClientOverlap(w, r, client)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// RotateClientKey operation middleware
+func (siw *ServerInterfaceWrapper) RotateClientKey(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "client" -------------
+	var client string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "client", r.PathValue("client"), &client, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "client", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params RotateClientKeyParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.RotateClientKey(w, r, client, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetCluster operation middleware
 func (siw *ServerInterfaceWrapper) GetCluster(w http.ResponseWriter, r *http.Request) {
 
@@ -3447,6 +3532,47 @@ func (siw *ServerInterfaceWrapper) SetProvider(w http.ResponseWriter, r *http.Re
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.SetProvider(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// CheckProvider operation middleware
+func (siw *ServerInterfaceWrapper) CheckProvider(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params CheckProviderParams
+
+	headers := r.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandlerFunc(w, r, &TooManyValuesForParamError{ParamName: "Idempotency-Key", Count: n})
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "Idempotency-Key", Err: err})
+			return
+		}
+
+		params.IdempotencyKey = &IdempotencyKey
+
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.CheckProvider(w, r, params)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -6347,6 +6473,8 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/clients", wrapper.CreateClient)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/clients/{client}", wrapper.RevokeClient)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/clients/{client}/branch", wrapper.SetBranch)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/clients/{client}/keys", wrapper.EndClientOverlap)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/clients/{client}/keys", wrapper.RotateClientKey)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster", wrapper.GetCluster)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/authority/rotate", wrapper.RotateAuthority)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/finalise", wrapper.FinaliseVersion)
@@ -6391,6 +6519,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/provider", wrapper.RemoveProvider)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/provider", wrapper.GetProvider)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/provider", wrapper.SetProvider)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/provider/check", wrapper.CheckProvider)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/iso27001", wrapper.GetSecurityReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/statistics", wrapper.GetStatistics)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/rescreening", wrapper.GetRescreening)

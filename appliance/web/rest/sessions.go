@@ -333,7 +333,7 @@ func (s *Server) isCredentialValid(c access.Caller) bool {
 			return err
 		}
 		row, err := v.Client(c.Tenant, c.Client)
-		known = err == nil && row.RevokedNs == 0
+		known = err == nil && row.RevokedNs == 0 && (c.Authn != access.ByKey || state.KeyWorks(row, c.KeyHash, s.Now().UnixNano()))
 		return err
 	})
 	return err == nil && known

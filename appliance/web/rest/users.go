@@ -142,15 +142,42 @@ func (s *Server) SetProvider(w http.ResponseWriter, r *http.Request) {
 		if _, err := readJSON(r, &in); err != nil {
 			return err
 		}
-		n := staff.ProviderSettings{Name: derefString(in.Name), Issuer: in.Issuer, Client: in.Client, Secret: in.Secret,
-			Authority: derefString(in.Authority), Claim: derefString(in.Claim), FormPost: in.FormPost != nil && *in.FormPost}
-		if in.Scopes != nil {
-			n.Scopes = *in.Scopes
+		return writeProvider(w)(s.Staff.SetProvider(r.Context(), c, providerSettings(in)))
+	})
+}
+
+func providerSettings(in api.ProviderRequest) staff.ProviderSettings {
+	n := staff.ProviderSettings{Name: derefString(in.Name), Issuer: in.Issuer, Client: in.Client, Secret: in.Secret,
+		Authority: derefString(in.Authority), Claim: derefString(in.Claim), FormPost: in.FormPost != nil && *in.FormPost}
+	if in.Scopes != nil {
+		n.Scopes = *in.Scopes
+	}
+	for _, g := range in.Groups {
+		n.Groups = append(n.Groups, &command.Group{Name: g.Name, Role: string(g.Role)})
+	}
+	return n
+}
+
+func (s *Server) CheckProvider(w http.ResponseWriter, r *http.Request, params api.CheckProviderParams) {
+	s.handle(w, r, func(c access.Caller) error {
+		var in api.ProviderRequest
+		hash, err := readJSON(r, &in)
+		if err != nil {
+			return err
 		}
-		for _, g := range in.Groups {
-			n.Groups = append(n.Groups, &command.Group{Name: g.Name, Role: string(g.Role)})
+		idem, err := s.idempotencyKey(c, params.IdempotencyKey, hash)
+		if err != nil {
+			return err
 		}
-		return writeProvider(w)(s.Staff.SetProvider(r.Context(), c, n))
+		found, err := s.Staff.CheckProvider(r.Context(), c, providerSettings(in), "https://"+r.Host, idem)
+		if err != nil {
+			return err
+		}
+		out := api.ProviderCheck{Passed: found.Passed(), Findings: []api.ProviderFinding{}}
+		for _, f := range found {
+			out.Findings = append(out.Findings, api.ProviderFinding(f))
+		}
+		return writeJSON(w, http.StatusOK, out)
 	})
 }
 

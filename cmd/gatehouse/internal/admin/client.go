@@ -60,6 +60,7 @@ Example:
 				}
 			},
 		},
+		clientRotateCommand(),
 		{
 			Name: "client branch", Args: "CLIENT LABEL", Online: true, Summary: "set the branch under which reports count a client's sessions",
 			Manual: `
@@ -149,6 +150,9 @@ func describeClients(all *api.Clients) string {
 	var w strings.Builder
 	for _, c := range all.Clients {
 		state := "since " + cli.FormatTime(c.CreatedAt)
+		if c.RotatedAt != nil {
+			state = "rotated " + cli.FormatTime(*c.RotatedAt)
+		}
 		if c.RevokedAt != nil {
 			state = "revoked " + cli.FormatTime(*c.RevokedAt)
 		}

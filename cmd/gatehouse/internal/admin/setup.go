@@ -114,7 +114,7 @@ func createCredential(ctx context.Context, c *cli.Call, p cli.Profile, key, out 
 	if file != nil {
 		p.Key = e.Key
 		if err := file.CommitProfile(p); err != nil {
-			return fmt.Errorf("client %s was created, but %w; run the same command with --idempotency-key %s to get its key again", made.Client.Id, err, key)
+			return fmt.Errorf("client %s has a new key, but %w; run the same command with --idempotency-key %s to get its key again", made.Client.Id, err, key)
 		}
 		e.Key, e.Profile = "", out
 	}

@@ -53,6 +53,9 @@ a few minutes.
 The command replaces all earlier settings. Without --secret-file the client's secret
 stays the same. All users who signed in through the provider are signed out.
 
+With --check, the node tries the address, the CA, the client and its secret, and prints
+what is wrong. Nothing is stored. It exits with 1 if nobody could sign in.
+
 Example:
   gatehouse user provider set --issuer https://login.bank.example/realms/staff --client gatehouse \
     --secret-file secret.txt --authority bank.pem --group kyc-review=reviewer --group kyc-compliance=compliance`,
@@ -71,6 +74,7 @@ Example:
 					return nil
 				})
 				formPost := fs.Bool("form-post", false, "have the provider answer with a form (response_mode=form_post), as AD FS needs")
+				check := fs.Bool("check", false, "only try the settings from the node, and store nothing")
 				fs.Func("group", "map a group to a role, as `NAME=ROLE`; may be repeated", func(s string) error {
 					i := strings.LastIndex(s, "=") // a group name may contain "="
 					if i < 1 || !api.Role(s[i+1:]).Valid() {
@@ -101,6 +105,9 @@ Example:
 						}
 						p.Secret = &text
 					}
+					if *check {
+						return checkProvider(ctx, c, p)
+					}
 					return cli.CallAndPrint(c, func(n *client.Client) (*api.Provider, error) { return n.SetProvider(ctx, p) }, describeProvider)
 				}
 			},
@@ -117,6 +124,23 @@ Example:
 				func(p *api.Provider) string { return fmt.Sprintf("Provider %s: removed\n", cli.OneLine(p.Name)) }),
 		},
 	}
+}
+
+func checkProvider(ctx context.Context, c *cli.Call, p api.ProviderRequest) error {
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.ProviderCheck, error) {
+		found, err := n.CheckProvider(ctx, "", p)
+		if err == nil && !found.Passed {
+			c.Exit = cli.ExitFailure
+		}
+		return found, err
+	}, func(found *api.ProviderCheck) string {
+		var w strings.Builder
+		w.WriteString(map[bool]string{true: "The check passed.\n", false: "The check FAILED.\n"}[found.Passed])
+		for _, f := range found.Findings {
+			cli.WriteField(&w, f.Field, f.Text)
+		}
+		return w.String()
+	})
 }
 
 // simpleAction builds a command that has no arguments and no flags of its own.

@@ -13,23 +13,12 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 )
 
 // Profile holds a node's address and the credential to call it with. Only the file's owner may read it.
-type Profile struct {
-	Server string `json:"server"`        // https://host:port
-	CA     string `json:"ca"`            // PEM
-	Key    string `json:"key,omitempty"` // API key
-	// Nodes lists the cluster's nodes, as saved by 'cluster status'. They are tried if Server does not
-	// respond.
-	Nodes []profileNode `json:"nodes,omitempty"`
-}
-
-type profileNode struct {
-	Server      string `json:"server"`
-	Certificate string `json:"certificate"` // PEM
-}
+type Profile api.Profile
 
 const (
 	profileVariable    = "GATEHOUSE_PROFILE"

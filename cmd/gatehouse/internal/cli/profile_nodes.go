@@ -19,12 +19,12 @@ func (c *Call) SaveNodes(s *api.Cluster) {
 	if c.Node.Server != "" || c.Node.CA != "" || s.ActiveVersion < profileNodesVersion {
 		return
 	}
-	var nodes []profileNode
+	var nodes []api.ProfileNode
 	for _, m := range s.Members {
 		if m.Api == nil || m.ApiCertificate == nil { // the node has not announced them yet
 			return
 		}
-		nodes = append(nodes, profileNode{*m.Api, *m.ApiCertificate})
+		nodes = append(nodes, api.ProfileNode{Server: *m.Api, Certificate: *m.ApiCertificate})
 	}
 	path, _, err := c.Node.Path()
 	if err != nil {

@@ -176,7 +176,8 @@ Example:
 			Name: "webhook resend", Args: "WEBHOOK [EVENT…]", Online: true, Summary: "send undelivered events again",
 			Manual: `
 Resends events whose delivery failed for a day. Without EVENT ids, it resends all of
-them. The events keep their webhook-id and are retried for another day.
+them, and the events that wait for their next attempt are tried at once. The events keep
+their webhook-id and are retried for another day.
 
 Example:
   gatehouse webhook resend whk_06c2t0e6o1qk5f3b2a1s9d8f7g`,

@@ -1,0 +1,113 @@
+package state
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"slices"
+	"time"
+
+	"gatehouse/store/command"
+)
+
+const (
+	sinceKeyRotation = 5
+	// MaxKeyOverlap is how long a replaced API key may keep working. It covers a bank's change freeze.
+	MaxKeyOverlap = 90 * 24 * time.Hour
+	// MaxOldKeys limits a client's replaced keys that still work. There is more than one only if a rotation is
+	// repeated within its overlap, for example because the new key was lost.
+	MaxOldKeys = 8
+)
+
+// SupportsKeyRotation reports whether all members can replace a client's API key.
+func (v *View) SupportsKeyRotation() bool { return v.Version() >= sinceKeyRotation }
+
+// WorkingOldKeys returns the replaced keys of a client that still work at time ns.
+func WorkingOldKeys(c *command.Client, ns int64) []*command.OldKey {
+	return slices.DeleteFunc(slices.Clone(c.GetOldKeys()), func(k *command.OldKey) bool { return c.RevokedNs != 0 || k.UntilNs <= ns })
+}
+
+// KeyWorks reports whether the API key with this SHA-256 authenticates a client at time ns.
+func KeyWorks(c *command.Client, hash [32]byte, ns int64) bool {
+	isIt := func(k *command.OldKey) bool { return bytes.Equal(k.Key, hash[:]) }
+	return c.GetRevokedNs() == 0 && bytes.Equal(c.GetKey(), hash[:]) || slices.ContainsFunc(WorkingOldKeys(c, ns), isIt)
+}
+
+// keyHashes returns the hashes by which the credential index finds a client. An old key stays in the index after
+// its overlap, until the client's row changes next, so KeyWorks has the last word.
+func keyHashes(c *command.Client) (all []string) {
+	if len(c.GetKey()) > 0 {
+		all = append(all, string(c.Key))
+	}
+	for _, k := range c.GetOldKeys() {
+		all = append(all, string(k.Key))
+	}
+	return all
+}
+
+func (a *applier) indexKeys(c *command.Client) {
+	for _, hash := range keyHashes(c) {
+		a.put(credentials, key(byKey, hash), key(c.Tenant, c.Id))
+	}
+}
+
+func (a *applier) unindexKeys(c *command.Client) {
+	for _, hash := range keyHashes(c) {
+		a.del(credentials, key(byKey, hash))
+	}
+}
+
+// rotateClientKey gives a client a new key, if the command has one, and ends all its old keys within the overlap.
+func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
+	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
+	switch {
+	case errors.Is(err, ErrNotFound), err == nil && c.RevokedNs != 0:
+		return refuse(NoClient)
+	case err != nil:
+		return err
+	case len(c.Key) != sha256.Size, !isHashOrEmpty(p.Key), p.OverlapNs < 0, p.OverlapNs > int64(MaxKeyOverlap):
+		return refuse(Malformed)
+	case len(p.Key) > 0 && a.get(credentials, key(byKey, string(p.Key))) != nil:
+		return refuse(Exists)
+	}
+	a.answer.Id = c.Id
+	if len(p.Key) == 0 && len(c.OldKeys) == 0 {
+		a.Events = nil // no change, so no audit event
+		return nil
+	}
+	a.unindexKeys(c)
+	now := a.ProposedAtNs
+	if len(p.Key) > 0 {
+		c.OldKeys = append(c.OldKeys, &command.OldKey{Key: c.Key, UntilNs: now + p.OverlapNs})
+		c.Key, c.RotatedNs = p.Key, now
+		if by := a.actorAsIssuer(); by != nil && by.Id != c.Id { // whoever gets the key can act as the client
+			c.RotatedBy = appendIssuer(c.RotatedBy, by)
+		}
+	}
+	for _, k := range c.OldKeys {
+		k.UntilNs = min(k.UntilNs, now+p.OverlapNs)
+	}
+	if c.OldKeys = WorkingOldKeys(c, now); len(c.OldKeys) > MaxOldKeys {
+		return refuse(Malformed)
+	}
+	a.indexKeys(c)
+	return a.store(clients, key(c.Tenant, c.Id), c)
+}
+
+// mergeClientKeys gives a restored client its newest keys, so that a key that was replaced since does not work again.
+func (h *restoreMerger) mergeClientKeys(then, now *command.Client) error {
+	if now.RotatedNs == 0 {
+		return nil
+	}
+	if !bytes.Equal(then.Key, now.Key) {
+		h.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced later, and the newest key works. Check who has it.")
+	}
+	a := h.newApplier(then.Tenant)
+	a.unindexKeys(then)
+	then.Key, then.OldKeys, then.RotatedNs, then.RotatedBy = now.Key, now.OldKeys, now.RotatedNs, now.RotatedBy
+	a.indexKeys(then)
+	if err := a.store(clients, key(then.Tenant, then.Id), then); err != nil {
+		return err
+	}
+	return h.flushWrites(&a.tx)
+}
