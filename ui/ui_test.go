@@ -14,6 +14,7 @@ import (
 // every returns every page, without data.
 func every() []Page {
 	return []Page{&MessagePage{}, &SignIn{}, &Invitation{}, &Account{}, &StepUpPage{}, &Staff{}, &Queue{}, &Case{}, &Search{},
+		&Clients{}, &ClientDetail{}, &Webhooks{}, &WebhookDetail{}, &SingleSignOn{}, &Connectors{},
 		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
 }

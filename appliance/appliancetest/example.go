@@ -65,6 +65,10 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = Form(t, face, Part{Name: "reason", Bytes: []byte("x")})
 	case "addWebhook", "changeWebhook": // a node sends nothing to its own host, unless that is allowed
 		body = JSON(`{"url":"https://localhost/hooks"}`)
+	case "checkProvider": // the node refuses to connect to its own host, so nothing leaves it
+		body = JSON(`{"issuer":"https://localhost/","client":"gatehouse","groups":[{"name":"kyc","role":"reviewer"}]}`)
+	case "rotateClientKey":
+		body = JSON(`{}`)
 	case "enableBackup":
 		secret, err := backup.NewSecret(rand.Reader)
 		if err != nil {

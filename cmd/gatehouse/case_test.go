@@ -36,8 +36,9 @@ func TestCaseCommands(t *testing.T) {
 		"POST /v1/cases/next": open, "GET " + casePath: open,
 		"POST " + casePath + "/claim": open, "POST " + casePath + "/release": open, "POST " + casePath + "/decision": decided,
 		"POST " + casePath + "/escalate": open, "POST " + casePath + "/reopen": open, "POST " + casePath + "/retake": open,
-		"POST " + casePath + "/identity": open,
-		"GET /v1/sessions/" + sessionID:  {200, reviewOf(decidedSession())},
+		"POST " + casePath + "/identity":   open,
+		"POST " + casePath + "/assignment": open, "POST " + casePath + "/notes": open,
+		"GET /v1/sessions/" + sessionID: {200, reviewOf(decidedSession())},
 	})
 	n.save(t, "note", "He is known\n")
 	n.save(t, "identity", "\ufeffAnna Eriksson\r\n1974-08-12\r\nL898902C3\r\n")
@@ -59,6 +60,9 @@ func TestCaseCommands(t *testing.T) {
 		{"case identify " + caseID + " --identity-file " + n.path("identity"), "POST " + casePath + "/identity",
 			`{"birth_date":"1974-08-12","document_number":"L898902C3","name":"Anna Eriksson"}`,
 			[]string{"by cli_3: Anna Eriksson, born 1974-08-12, document L898902C3"}},
+		{"case assign " + caseID + " --to usr_1", "POST " + casePath + "/assignment", `{"assignee":"usr_1"}`, []string{caseID}},
+		{"case assign " + caseID + " --to nobody", "POST " + casePath + "/assignment", `{}`, []string{caseID}},
+		{"case note " + caseID + note, "POST " + casePath + "/notes", `{"note":"He is known"}`, []string{caseID}},
 		{"case reopen " + caseID, "POST " + casePath + "/reopen", `{}`, []string{caseID}},
 		{"case retake " + caseID + " selfie document_front", "POST " + casePath + "/retake",
 			`{"pictures":[{"reason":"retake","slot":"selfie"},{"reason":"retake","slot":"document_front"}]}`, []string{caseID}},

@@ -42,8 +42,31 @@ func TestUsersOfANode(t *testing.T) {
 	if o := s.as(t, "admin", append(set[:len(set)-1:len(set)-1], "kyc=platform_admin")...); o.code != 3 || !strings.Contains(o.stderr, "platform_admin") {
 		t.Errorf("%+v", o)
 	}
+	p := does[api.Provider](t, s, "admin", append(set, "--scope", "profile allatclaims", "--scope", "email", "--form-post", "--name", "Bank", "--claim", "roles")...)
+	if strings.Join(*p.Scopes, " ") != "openid profile allatclaims email" || !*p.FormPost || p.Name != "Bank" || p.Claim != "roles" {
+		t.Errorf("%+v", p)
+	}
+	// The node itself is a server without a discovery document, and the check stores nothing.
+	check := []string{"user", "provider", "set", "--check", "--issuer", s.Address, "--client", "gatehouse", "--group", "a=reviewer"}
+	for want, more := range map[string][]string{"does not trust": nil, "no OpenID Connect discovery document": {"--authority", s.CA}} {
+		if o := s.as(t, "admin", append(check, more...)...); o.code != 1 || !strings.Contains(o.stdout, want) {
+			t.Errorf("%+v", o)
+		}
+	}
+	if o := s.as(t, "admin", "user", "provider"); !strings.Contains(o.stdout, "form_post") || !strings.Contains(o.stdout, "allatclaims") {
+		t.Errorf("%+v", o)
+	}
+	does[api.Provider](t, s, "admin", set...)
 	if o := s.as(t, "admin", "user", "provider", "remove"); o.code != 0 || !strings.Contains(o.stdout, "login.bank.test: removed") {
 		t.Errorf("%+v", o)
+	}
+	branch := does[api.Enrolled](t, s, "admin", "client", "create", "--name", "branch", "--role", "monitor", "--out", s.profile("old")).Client.Id
+	s.as(t, "admin", "client", "rotate", branch, "--overlap-hours", "2", "--out", s.profile("new")).code0(t)
+	s.as(t, "old", "cluster", "status").code0(t)
+	s.as(t, "admin", "client", "rotate", branch, "--end").code0(t)
+	s.as(t, "new", "cluster", "status").code0(t)
+	if o := s.as(t, "old", "cluster", "status"); o.code == 0 {
+		t.Errorf("the old key works after its overlap: %+v", o)
 	}
 	s.stop(t)
 	state, err := os.ReadFile(s.Data + "/state.db")

@@ -73,7 +73,6 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Client.rotated_by":            5,
 	"OldKey.key":                   5,
 	"OldKey.until_ns":              5,
-	"Backlog.resends":              5,
 	"User.issuers":                 5,
 	"Issuer.id":                    5,
 	"Issuer.at_ns":                 5,

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
@@ -29,6 +30,9 @@ import (
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
+
+// maxName is the API's limit for a client's name, in bytes.
+const maxName = 128
 
 // Cluster provides the read barrier that precedes reading the state for a caller.
 type Cluster interface{ Read(context.Context) error }
@@ -137,6 +141,12 @@ func (s *Service) newTenant(ctx context.Context, organisation, test, name string
 func (s *Service) newClient(tenant, name string, roles []access.Role, certificate string) (*command.Client, string, error) {
 	if strings.TrimSpace(name) == "" {
 		return nil, "", problem.New(problem.BadValue, "a client needs a name").WithField("name")
+	}
+	if len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }) {
+		return nil, "", problem.New(problem.BadValue, "the name must be one line of at most %d bytes", maxName).WithField("name")
+	}
+	if len(roles) == 0 || slices.ContainsFunc(roles, func(r access.Role) bool { return !slices.Contains(access.Roles(), r) }) {
+		return nil, "", problem.New(problem.BadValue, "a client needs at least one role, and all must exist").WithField("roles")
 	}
 	now := s.Now()
 	c := &command.Client{Id: id.New(id.Client, now, s.Rand), Tenant: tenant, Name: name, CreatedNs: now.UnixNano()}

@@ -20,7 +20,8 @@ func nothing() map[string]string {
 	now := time.Now()
 	session := id.New(id.Session, now, rand.Reader)
 	return map[string]string{"session": session, "case": id.WithKind(id.Case, session), "subject": id.New(id.Subject, now, rand.Reader),
-		"user":    id.New(id.User, now, rand.Reader),
+		"user":   id.New(id.User, now, rand.Reader),
+		"client": id.New(id.Client, now, rand.Reader), "webhook": id.New(id.Webhook, now, rand.Reader),
 		"picture": "selfie", "seq": "0", "list": "nothing", "link": "nothing", "asset": "nothing.js"}
 }
 
@@ -104,6 +105,8 @@ func TestOtherTenant(t *testing.T) {
 	theirs["session"] = id.WithKind(id.Session, theirs["case"])
 	theirs["subject"] = home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+theirs["session"], nil).Text(t, "subject")
 	theirs["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
+	theirs["client"] = home.Admin.ID
+	theirs["webhook"] = home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
 	stranger := employ(t, n, n.Tenant(t), "stranger", access.Roles()[1:]...)
 	random := regexp.MustCompile(`req_[0-9a-z]+|(nonce|value)="[^"]*"|(ses|cas|sub|usr)_[0-9a-z]{26}`) // and the keys of forms
 	tried := 0

@@ -154,6 +154,9 @@ func TestWithoutScript(t *testing.T) {
 		left[l.Req.Route+" "+l.Action] = true
 	}
 	for _, r := range console.Routes() {
+		if isIntegration(r) { // TestIntegrations has a node that may connect to loopback
+			continue
+		}
 		if r.Audit != "" && !slices.Contains(others, r.Operation) && !appliancetest.ChangesModels(r) &&
 			!left[r.Method+" "+r.Path+" "+string(r.Audit)] {
 			t.Errorf("%s did not leave %s in the log", r.Operation, r.Audit)

@@ -27,6 +27,7 @@ func menuEntries() []menuEntry {
 		{"Administration", "openRules", "Rules", "rules", "u", nil},
 		{"Administration", "openSettings", "Settings", "sliders", "e", nil},
 		{"Administration", "openStaff", "Staff and roles", "person", "t", nil},
+		{"Administration", "openIntegrations", "Integrations", "swap", "i", nil},
 		{"System", "openCluster", "System health", "cluster", "c", nil},
 		{"System", "openGalleries", "Face galleries", "face", "f", nil},
 		{"System", "openModels", "Models", "model", "m", nil},

@@ -54,6 +54,12 @@ func mockProvider(t *testing.T, issue func(request url.Values) object) (issuer s
 	})
 	serve("/userinfo", func(*http.Request) object { return object{"sub": "anna"} })
 	serve("/token", func(r *http.Request) object {
+		if _, secret, _ := r.BasicAuth(); secret+r.FormValue("client_secret") == "wrong" {
+			return object{"error": "invalid_client"}
+		}
+		if !strings.Contains(r.FormValue("code"), ".") {
+			return object{"error": "invalid_grant"}
+		}
 		return object{"access_token": "opaque", "token_type": "Bearer", "id_token": r.FormValue("code")}
 	})
 	mux.HandleFunc("/authorize", func(w http.ResponseWriter, r *http.Request) {

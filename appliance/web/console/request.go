@@ -122,6 +122,9 @@ func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 
 // flashMessage returns the message to show after a form has redirected with the given "done" parameter.
 func flashMessage(what string) string {
+	if text := integrationFlash(what); text != "" {
+		return text
+	}
 	return map[string]string{
 		"noted": "The note was saved.", "reassigned": "The assignment was changed.",
 		"released": "The case was released.", "reopened": "The case is open again.", "none": "No case is waiting that you may take.",

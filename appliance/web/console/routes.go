@@ -35,7 +35,7 @@ func routeTable() []route {
 	post := func(operation, path string, roles []access.Role, leaves audit.Action, traits access.Trait, serve func(*requestContext) error) route {
 		return route{access.Route{Operation: operation, Method: http.MethodPost, Path: path, Roles: roles, Audit: leaves, Traits: traits}, serve}
 	}
-	return []route{
+	return append([]route{
 		get("openRoot", "/", open, "", access.Sealed|access.Local, (*requestContext).redirectHome),
 		get("openHome", "/console", open, "", access.Sealed|access.Local, (*requestContext).redirectHome),
 		get("openAsset", ui.AssetPath+"{asset}", open, "", access.Sealed|access.Local, (*requestContext).serveAsset),
@@ -152,5 +152,5 @@ func routeTable() []route {
 		post("downloadSecurityReport", "/console/reports/iso27001", rolesOf("getSecurityReport"), audit.AccessReport, 0,
 			requireStepUp((*requestContext).downloadSecurityReport)),
 		post("exportLog", "/console/audit/export", rolesOf("exportAudit"), audit.AuditExport, 0, requireStepUp((*requestContext).exportAudit)),
-	}
+	}, integrationRoutes()...)
 }

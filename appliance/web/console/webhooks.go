@@ -1,0 +1,149 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/ops/webhook"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+const webhooksTitle = "Webhooks"
+
+func (v *requestContext) webhooksPage() (*ui.Webhooks, error) {
+	all, err := v.Webhooks.Webhooks(v.ctx(), v.who)
+	if err != nil {
+		return nil, err
+	}
+	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: webhookForm("", nil)}
+	for _, w := range all {
+		p.Webhooks = append(p.Webhooks, v.webhookView(w))
+	}
+	return p, nil
+}
+
+func (v *requestContext) webhookView(w *webhook.Webhook) ui.Webhook {
+	return ui.Webhook{ID: w.Id, Address: withoutQuery(w.Url), CreatedBy: v.actorLabel(w.CreatedBy), Created: timeFromNs(w.CreatedNs), Types: w.Types,
+		Off: w.Off, Rotating: len(w.Secrets) > 1, Waiting: w.Backlog.Waiting, Undelivered: w.Backlog.GivenUp, Dropped: w.Backlog.Dropped}
+}
+
+func webhookForm(address string, types []string) ui.WebhookForm {
+	f := ui.WebhookForm{URL: address}
+	texts := map[string]string{state.EventDecided: "A verification is decided", state.EventReturned: "Another picture is needed",
+		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased"}
+	for _, t := range state.WebhookEventTypes() {
+		f.Events = append(f.Events, ui.Option{Value: t, Text: cmp.Or(texts[t], t), Chosen: slices.Contains(types, t)})
+	}
+	return f
+}
+
+func (v *requestContext) webhookPage() (*ui.WebhookDetail, error) {
+	w, err := v.Webhooks.Webhook(v.ctx(), v.who, v.r.PathValue("webhook"))
+	if err != nil {
+		return nil, err
+	}
+	p := v.webhookDetail(w)
+	d, err := v.Webhooks.Deliveries(v.ctx(), v.who, w.Id)
+	if wrong := (*problem.Problem)(nil); d != nil && errors.As(err, &wrong) { // only the leader's attempts are missing
+		p.NoAttempts = toSentence(wrong.Detail)
+	} else if err != nil {
+		return nil, err
+	}
+	for _, t := range d.Tries {
+		p.Attempts = append(p.Attempts, ui.Delivery{At: t.At, Type: t.Type, Session: t.Session, Error: toSentence(t.Failure), Number: t.Number,
+			Status: t.Status, Milliseconds: int(t.Took.Milliseconds())})
+	}
+	for _, n := range d.GivenUp {
+		p.Abandoned = append(p.Abandoned, ui.Delivery{At: timeFromNs(n.AtNs), Event: n.Id, Type: n.Type, Session: n.Session,
+			Error: deliveryFailureText(n.Failure), Status: int(n.Status)})
+	}
+	return p, nil
+}
+
+// deliveryFailureText explains the failure code that the state keeps of an abandoned event.
+func deliveryFailureText(code string) string {
+	return cmp.Or(map[string]string{
+		egress.NotAllowed: "The node may not connect to this network", egress.NameUnknown: "Unknown host name", egress.Certificate: "Untrusted certificate",
+		egress.TimedOut: "No answer in time", egress.NotConnected: "No connection", egress.Redirected: "The receiver redirected",
+		egress.RefusedStatus: "The receiver refused it",
+	}[code], code)
+}
+
+// webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
+func (v *requestContext) webhookDetail(w *webhook.Webhook) *ui.WebhookDetail {
+	p := &ui.WebhookDetail{Integration: v.newIntegration(), WebhookForm: webhookForm(w.Url, w.Types), Webhook: v.webhookView(w)}
+	p.Secret = w.Secret
+	return p
+}
+
+func (v *requestContext) addWebhook(p *ui.Webhooks, idem *proposal.Idempotency) error {
+	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"])
+	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], idem)
+	if err != nil {
+		return err
+	}
+	return v.render(webhooksTitle, v.webhookDetail(w))
+}
+
+func (v *requestContext) changeWebhook(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
+	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"])
+	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.ID, p.URL, v.r.PostForm["event"]); err != nil {
+		return err
+	}
+	return v.redirect(webhooksPath+"/"+p.ID, "done", "webhook-changed")
+}
+
+func (v *requestContext) deleteWebhook(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
+	if err := v.checkConfirmed(); err != nil {
+		return err
+	}
+	if _, err := v.Webhooks.Remove(v.ctx(), v.who, p.ID); err != nil {
+		return err
+	}
+	return v.redirect(webhooksPath, "done", "webhook-deleted")
+}
+
+func (v *requestContext) addWebhookSecret(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
+	w, err := v.Webhooks.AddSecret(v.ctx(), v.who, p.ID, idem)
+	if err != nil {
+		return err
+	}
+	p.Webhook, p.Secret = v.webhookView(w), w.Secret
+	return v.render(webhooksTitle, p)
+}
+
+func (v *requestContext) dropWebhookSecret(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
+	if err := v.checkConfirmed(); err != nil {
+		return err
+	}
+	if _, err := v.Webhooks.DropSecret(v.ctx(), v.who, p.ID); err != nil {
+		return err
+	}
+	return v.redirect(webhooksPath+"/"+p.ID, "done", "secret-dropped")
+}
+
+func (v *requestContext) testWebhook(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
+	t, err := v.Webhooks.Test(v.ctx(), v.who, p.ID, idem)
+	if err != nil {
+		return err
+	}
+	p.Tested = &ui.Trial{Passed: true, Text: fmt.Sprintf("The receiver answered with status %d after %d ms.", t.Status, t.Took.Milliseconds())}
+	if t.Failure != nil {
+		p.Tested = &ui.Trial{Text: toSentence(t.Failure.Text())}
+	}
+	return v.render(webhooksTitle, p)
+}
+
+// retryWebhook resends the event whose button was pressed, or else all.
+func (v *requestContext) retryWebhook(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
+	if _, err := v.Webhooks.Resend(v.ctx(), v.who, p.ID, v.r.PostForm["event"], idem); err != nil {
+		return err
+	}
+	return v.redirect(webhooksPath+"/"+p.ID, "done", "webhook-retried")
+}

@@ -1,0 +1,154 @@
+package ui
+
+import (
+	"slices"
+	"time"
+)
+
+// Integration holds what all pages under Integrations have.
+type Integration struct {
+	Form
+	Tabs []MenuItem
+	// Secret is a key or signing secret that the request has just created. No later page shows it.
+	Secret string
+}
+
+// IsWrong reports whether the form's error names the field.
+func (p *Integration) IsWrong(field string) bool { return p.Trouble != nil && p.Trouble.Field == field }
+
+// Clients is the list of a tenant's API clients, with the form for a new one.
+type Clients struct {
+	Integration
+	Clients                   []Client
+	Next                      string // link to the next page, if any
+	Roles                     []Option
+	Name, Branch, Certificate string // as typed
+}
+
+func (*Clients) template() string { return "clients" }
+
+// Client describes an API client.
+type Client struct {
+	ID, Name, Branch, CreatedBy string
+	Roles                       []string
+	Certificate                 bool   // it has a certificate instead of a key
+	KeyAge                      string // such as "12 days"
+	Created, Rotated, Revoked   time.Time
+	OverlapEnds                 time.Time // zero unless an old key still works
+}
+
+// ClientDetail is the page of one API client.
+type ClientDetail struct {
+	Integration
+	Client
+	Manageable  bool // the user may rotate its key and revoke it
+	TypedBranch string
+	Overlaps    []Option
+}
+
+func (*ClientDetail) template() string { return "client" }
+
+// WebhookForm holds the fields of a webhook's form.
+type WebhookForm struct {
+	URL    string
+	Events []Option
+}
+
+// Webhooks is the list of a tenant's webhooks, with the form for a new one.
+type Webhooks struct {
+	Integration
+	WebhookForm
+	Webhooks []Webhook
+}
+
+func (*Webhooks) template() string { return "webhooks" }
+
+// Webhook describes a webhook.
+type Webhook struct {
+	ID, Address, CreatedBy        string // Address has no query, which may contain a token
+	Types                         []string
+	Created                       time.Time
+	Off, Rotating                 bool
+	Waiting, Undelivered, Dropped uint64
+}
+
+// WebhookDetail is the page of one webhook and its deliveries.
+type WebhookDetail struct {
+	Integration
+	WebhookForm
+	Webhook
+	Tested              *Trial
+	Attempts, Abandoned []Delivery
+	NoAttempts          string // why the attempts cannot be shown
+}
+
+func (*WebhookDetail) template() string { return "webhook" }
+
+// Delivery is an attempt to deliver an event, or an event that was abandoned.
+type Delivery struct {
+	At                           time.Time
+	Event, Type, Session         string
+	Error                        string // empty if the event was received
+	Number, Status, Milliseconds int
+}
+
+// Trial is the result of a test request to another system.
+type Trial struct {
+	Passed bool
+	Text   string
+}
+
+// SingleSignOn is the form of a tenant's identity provider.
+type SingleSignOn struct {
+	Integration
+	Redirect                                       string // the address to register at the provider
+	Name, Issuer, Client, Authority, Scopes, Claim string
+	TypedSecret                                    string
+	FormPost, NoSecret                             bool
+	Groups                                         []RoleGroups
+
+	Active, HasSecret bool // of the stored provider
+	SetBy, SignIn     string
+	Since             time.Time
+
+	Checked, Passed bool
+	Findings        []Finding
+	Overridable     bool // the check has kept the form from being saved
+}
+
+func (*SingleSignOn) template() string { return "sso" }
+
+// IsWrong reports whether the form's error or a failed check names the field.
+func (p *SingleSignOn) IsWrong(field string) bool {
+	return p.Integration.IsWrong(field) || slices.ContainsFunc(p.Findings, func(f Finding) bool { return f.Field == field && !f.Warning })
+}
+
+// RoleGroups holds the provider's groups that get a role, one per line.
+type RoleGroups struct{ Role, Text, Groups string }
+
+// Finding is something that the check of a provider found.
+type Finding struct {
+	Field, Label, Text string
+	Warning            bool
+}
+
+// Connectors is the list of a tenant's connectors and their secrets. Their addresses are settings.
+type Connectors struct {
+	Integration
+	Connectors []Connector
+	Manageable bool   // the user may create secrets and send tests
+	Waiting    bool   // a change of the settings awaits approval
+	Proposed   uint64 // that version of the settings
+	Tested     *Trial
+	TypedName  string // of a new connector
+}
+
+func (*Connectors) template() string { return "connectors" }
+
+// Connector describes a connector that is active or has a secret.
+type Connector struct {
+	Name, Address, Send, Error string
+	Active                     bool
+	Secrets, Failures          int
+	FailedAt                   time.Time
+}
