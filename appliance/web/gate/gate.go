@@ -139,9 +139,9 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		g.logServerError(c, route, err)
+		drainBody(control, r, c.Client != "") // first, because a page overflows the response's buffer and is sent at once
 		g.writeError(out, r, c, err)
-	}
-	if out.code >= http.StatusBadRequest {
+	} else if out.code >= http.StatusBadRequest {
 		drainBody(control, r, c.Client != "")
 	}
 }
