@@ -35,13 +35,18 @@ passport() { ./gatehouse specimen --portrait "$samples/$2" --seed "$1" --camera 
 # holder SEED prints the name and date of birth on a specimen, as two columns of a list.
 holder() { echo "$(value given_names "$dir/passport-$1.json") $(value surname "$dir/passport-$1.json"),$(value iso "$dir/passport-$1.json")"; }
 
-# verify TITLE SEED SELFIE [FLAG…] prints the session, the decision and its reasons. Every call is for a new customer.
+# branch PROFILE LABEL creates the API client of a branch.
+branch() { ./gatehouse client create --profile "$dir/admin.json" --name "$2 branch" --branch "$2" --role operator --out "$dir/$1.json" --force >/dev/null; }
+
+# verify TITLE SEED SELFIE [FLAG…] prints the session, the decision and its reasons. Every call is for a new customer, and
+# the branches take turns.
 customers=0
 verify() {
 	customers=$((customers + 1)) seed=$2 selfie=$3
 	printf '\n%d. %s\n' $customers "$1"
 	shift 3
-	echo "customer $customers" | ./gatehouse session verify --profile "$dir/branch.json" --document "$dir/passport-$seed.jpg" --selfie "$samples/$selfie" \
+	case $((customers % 4)) in 3) at=harbour ;; 0) at=online ;; *) at=branch ;; esac
+	echo "customer $customers" | ./gatehouse session verify --profile "$dir/$at.json" --document "$dir/passport-$seed.jpg" --selfie "$samples/$selfie" \
 		--subject-ref-file - --consent-text 2026-03 --consent-channel branch --wait 30s "$@" >"$dir/session.txt"
 	# The branch is not told the reasons; compliance is.
 	session=$(sed -n 's/^Session \([^:]*\):.*/\1/p' "$dir/session.txt")
@@ -51,7 +56,9 @@ verify() {
 
 if [ -n "$code" ]; then
 	./gatehouse setup --profile "$dir/admin.json" --force --server "$server" --ca "$ca" --code "$code" --organisation 'Specimen Bank' --name 'head office' >/dev/null
-	./gatehouse client create --profile "$dir/admin.json" --name 'branch 17' --role operator --out "$dir/branch.json" --force >/dev/null
+	branch branch Central
+	branch harbour Harbour
+	branch online Online
 	./gatehouse client create --profile "$dir/admin.json" --name 'compliance' --role compliance --role auditor --out "$dir/compliance.json" --force >/dev/null
 	passport 7 obama.jpg
 	passport 8 obama.jpg
@@ -66,7 +73,7 @@ id,type,name,birth_date,category,position
 END
 	./gatehouse lists import --profile "$dir/compliance.json" --name invented "$dir/invented.csv" >/dev/null
 	./gatehouse lists activate --profile "$dir/compliance.json" invented >/dev/null
-	echo "Set it up for 'Specimen Bank', with two API clients and an invented screening list."
+	echo "Set it up for 'Specimen Bank', with API clients for three branches and for compliance, and an invented screening list."
 
 	verify 'The branch expected another name than the passport has.' 11 obama2.jpg --expected-name 'Erika Mustermann'
 	verify 'The holder of a specimen passport takes a selfie.' 7 obama2.jpg

@@ -15,6 +15,7 @@ import (
 func every() []Page {
 	return []Page{&MessagePage{}, &SignIn{}, &Invitation{}, &Account{}, &StepUpPage{}, &Staff{}, &Queue{}, &Case{}, &Search{},
 		&Clients{}, &ClientDetail{}, &Webhooks{}, &WebhookDetail{}, &SingleSignOn{}, &Connectors{},
+		&Overview{}, &Reports{}, &Tariff{},
 		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
 }

@@ -5,5 +5,6 @@ import { begin } from "./clock";
 import "./draft";
 import "./page";
 import "./passkey";
+import "./zone";
 
 begin();

@@ -18,10 +18,12 @@ type menuEntry struct {
 
 func menuEntries() []menuEntry {
 	return []menuEntry{
+		{"", "openOverview", "Overview", "overview", "o", nil},
 		{"", "openQueue", "Case queue", "queue", "q", []string{"/console/cases/"}},
 		{"", "openSessions", "Customers", "people", "s", []string{"/console/customers", "/console/find"}},
 		{"", "openApprovals", "Approvals", "four-eyes", "p", nil},
 		{"Compliance", "openLists", "Watchlists", "list", "l", []string{"/console/screening", "/console/rescreening"}},
+		{"Compliance", "openReports", "Reports", "chart", "d", nil},
 		{"Compliance", "openRetention", "Retention", "archive", "r", nil},
 		{"Compliance", "openAudit", "Audit log", "file", "a", nil},
 		{"Administration", "openRules", "Rules", "rules", "u", nil},
@@ -64,15 +66,9 @@ func (v *requestContext) redirectHome() error {
 	if v.who.Client == "" {
 		return v.redirect("/console/sign-in")
 	}
-	for _, home := range []struct {
-		role      access.Role
-		operation string
-	}{
-		{access.Reviewer, "openQueue"}, {access.Compliance, "openQueue"}, {access.PlatformAdmin, "openCluster"},
-		{access.TenantAdmin, "openStaff"}, {access.Auditor, "openAudit"}, {access.Operator, "openSessions"}, {access.Monitor, "openCluster"},
-	} {
-		if v.who.HasRole(home.role) && v.mayOpen(home.operation) {
-			return v.redirect(v.pages[home.operation].Path)
+	for _, home := range []string{"openQueue", "openOverview", "openCluster"} {
+		if v.mayOpen(home) {
+			return v.redirect(v.pages[home].Path)
 		}
 	}
 	if all := v.menu(); len(all) > 0 {

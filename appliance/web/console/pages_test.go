@@ -66,8 +66,8 @@ func TestFormsAccessible(t *testing.T) {
 // The pages of each role are accessible too.
 func TestAccessibleToEachRole(t *testing.T) {
 	n := shared.Node(t)
-	homes := map[access.Role]string{access.PlatformAdmin: "cluster", access.TenantAdmin: "staff", access.Operator: "sessions",
-		access.Reviewer: "queue", access.Compliance: "queue", access.Auditor: "audit", access.Monitor: "cluster"}
+	homes := map[access.Role]string{access.PlatformAdmin: "cluster", access.TenantAdmin: "overview", access.Operator: "overview",
+		access.Reviewer: "queue", access.Compliance: "queue", access.Auditor: "overview", access.Monitor: "overview"}
 	for _, role := range access.Roles() {
 		b := open(t, n, employ(t, n, n.Home, string(role), role))
 		b.goTo("/console")

@@ -138,6 +138,7 @@ func flashMessage(what string) string {
 		"activated": "Names are compared with this version from now on.", "undone": "The previous version is active again.",
 		"judged":      "Your judgement applies until the list entry changes.",
 		"unmonitored": "The customer is no longer monitored.",
+		"tariff":      "The tariff was saved.",
 		"rebuild":     "The gallery is being rebuilt.", "unsealed": "The secret was accepted.",
 		"reversal": "You have proposed to reverse the true match. A second person must take the case and judge it a false positive, too.",
 	}[what]

@@ -61,6 +61,12 @@ func routeTable() []route {
 		post("addPasskey", "/console/account/passkeys", open, audit.UserChange, access.Own, (*requestContext).addPasskey),
 		post("removePasskey", "/console/account/passkeys/remove", open, audit.UserChange, access.Own, (*requestContext).removePasskey),
 
+		get("openOverview", overviewPath, rolesOf("getStatistics"), "", 0, (*requestContext).showOverview),
+		get("openReports", reportsPage, rolesOf("getStatistics"), "", 0, (*requestContext).showReports),
+		get("exportStatistics", reportsPage+"/export", rolesOf("getStatistics"), "", 0, (*requestContext).exportStatistics),
+		get("openTariff", tariffPath, rolesOf("getTariff"), "", 0, (*requestContext).showTariff),
+		post("setTariff", tariffPath, rolesOf("setTariff"), audit.ConfigTariff, 0, (*requestContext).setTariff),
+
 		get("openQueue", "/console/queue", rolesOf("listCases"), audit.AccessNames, 0, (*requestContext).showQueue),
 		post("takeCase", "/console/cases/next", rolesOf("claimNextCase"), audit.ReviewClaim, 0, (*requestContext).claimNextCase),
 		get("openCase", "/console/cases/{case}", rolesOf("getCase"), audit.AccessCase, 0, (*requestContext).showCase),

@@ -37,7 +37,7 @@ func (a *app) groups() []group {
 		{"Data retention", slices.Concat(kyc.RetentionCommands(), kyc.HoldCommands())},
 		{"Screening by a node", slices.Concat(kyc.ListCommands(), []cli.Command{kyc.ScreenCommand()}, kyc.CustomerCommands(), kyc.RescreeningCommands())},
 		{"Calls to your own systems", slices.Concat(kyc.WebhookCommands(), kyc.ConnectorCommands())},
-		{"Reports and audit log", slices.Concat([]cli.Command{kyc.StatisticsCommand()}, kyc.ReportFileCommands(), audit.AuditCommands())},
+		{"Reports and audit log", slices.Concat([]cli.Command{kyc.StatisticsCommand(), admin.TariffCommand()}, kyc.ReportFileCommands(), audit.AuditCommands())},
 		{"Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand()},
 			admin.TenantCommands(), admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands())},
 		{"Monitoring and support", []cli.Command{diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(), diagnostics.SupportCommand()}},

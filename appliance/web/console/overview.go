@@ -1,0 +1,137 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/ui"
+)
+
+// topRows is the length of the overview's lists. The reports have the rest.
+const topRows = 5
+
+func (v *requestContext) showOverview() error {
+	f, err := v.loadFigures()
+	p := &ui.Overview{ReportFilter: f.filter(overviewPath, "")}
+	if err != nil {
+		return &formError{"Overview", p, err}
+	}
+	m := metrics()
+	p.Stats = f.stats(m.verifications, m.approvalRate, m.reviewRate, m.median, m.deadlineRate)
+	volume := f.volumeChart()
+	branches := f.branchTable(overviewPath, "", m.verifications, m.approvalRate.named("Auto-approved"), m.reviewRate, m.deadlineRate)
+	branches.Rows = branches.Rows[:min(topRows, len(branches.Rows))]
+	branches.More = &ui.Link{Text: "All branches", Address: f.address(reportsPage, "branch", "")}
+	p.Volume, p.ByBranch = &volume, &branches
+
+	top := func(r ui.Ranking, more string) {
+		r.Rows, r.More = r.Rows[:min(topRows, len(r.Rows))], &ui.Link{Text: more, Address: f.address(reportsPage, "view", "reasons")}
+		p.Rankings = append(p.Rankings, r)
+	}
+	if !f.Restricted {
+		top(rank(ui.Ranking{Title: "Top review reasons", Unit: "Cases", Colour: amber, Empty: noReviews}, f.Current.ReviewReasons, nil, review.ShortReason),
+			"All review reasons")
+	}
+	top(rank(ui.Ranking{Title: "Top retake reasons", Unit: "Retake rate " + m.retakeRate.text(f.Current.Totals), Colour: grey, Empty: noRetakes},
+		f.Current.RetakeReasons, nil, wording.RetakeReason), "All retake reasons")
+
+	cluster, err1 := v.clusterGlance()
+	lists, err2 := v.listsGlance()
+	if err := errors.Join(err1, err2); err != nil {
+		return err
+	}
+	p.Glances = slices.Concat(cluster, []ui.Glance{availabilityGlance(f)}, lists, fraudGlances(f))
+	if v.mayOpen("openTariff") {
+		p.Glances = append(p.Glances, costGlance(f))
+	}
+	return v.render("Overview", p)
+}
+
+func (v *requestContext) clusterGlance() ([]ui.Glance, error) {
+	if !v.mayOpen("openCluster") {
+		return nil, nil
+	}
+	o, err := v.Members.Overview()
+	if err != nil {
+		return nil, err
+	}
+	verdict, why := clusterVerdict(o)
+	badge := map[ui.Verdict]*ui.Badge{ui.Safe: {Text: "Safe", Tone: "good", Icon: "check"}, ui.AtRisk: {Text: "At risk", Tone: "warn", Icon: "warning"},
+		ui.Down: {Text: "Down", Tone: "bad", Icon: "warning"}}[verdict]
+	return []ui.Glance{{Name: "Cluster", Icon: "cluster", Detail: toSentence(why), Address: v.pages["openCluster"].Path, Badge: badge}}, nil
+}
+
+func availabilityGlance(f *figures) ui.Glance {
+	a := f.Current.Availability
+	g := ui.Glance{Name: "Availability", Icon: "clock", Detail: notMeasured, Address: f.address(reportsPage, "view", "availability")}
+	if share, measured := a.Share(); measured {
+		during := " in " + ui.Seconds.Format(a.Measured.Seconds()) + " measured."
+		g.Detail, g.Badge = "No outage"+during, &ui.Badge{Text: ui.FormatShare(share, availabilityDecimals), Tone: "good", Icon: "check"}
+		if a.Outages > 0 {
+			g.Detail, g.Badge.Tone, g.Badge.Icon = "Down for "+ui.Seconds.Format(a.Down.Seconds())+during, "", ""
+		}
+	}
+	return g
+}
+
+func (v *requestContext) listsGlance() ([]ui.Glance, error) {
+	if !v.mayOpen("openLists") {
+		return nil, nil
+	}
+	all, err := v.Screening.Lists(v.ctx(), v.who)
+	if err != nil {
+		return nil, err
+	}
+	g := ui.Glance{Name: "Watchlists", Icon: "list", Detail: "None is active.", Address: v.pages["openLists"].Path}
+	active := 0
+	for _, l := range all {
+		switch view := v.listView(l); {
+		case view.Bad:
+			g.Detail, g.Badge = fmt.Sprintf("The list %s is out of date.", l.Name), &ui.Badge{Text: "Overdue", Tone: "warn", Icon: "clock"}
+			return []ui.Glance{g}, nil
+		case view.State == "active":
+			active++
+			g.Detail, g.Badge = fmt.Sprintf("%d active.", active), &ui.Badge{Text: "Current", Tone: "good", Icon: "check"}
+		}
+	}
+	return []ui.Glance{g}, nil
+}
+
+func fraudGlances(f *figures) []ui.Glance {
+	if f.Restricted {
+		return nil
+	}
+	var indexes []float64
+	for _, h := range f.Current.Scores {
+		if h.Drift != nil {
+			indexes = append(indexes, *h.Drift)
+		}
+	}
+	m, at := metrics(), f.address(reportsPage, "view", "fraud")
+	drift := ui.Glance{Name: "Score drift", Icon: "model", Detail: "Too few scores to compare.", Address: at}
+	if len(indexes) > 0 {
+		worst := slices.Max(indexes)
+		drift.Detail, drift.Badge = "The largest of all scores.", driftBadge(&worst)
+	}
+	return []ui.Glance{{Name: "Fraud signals", Icon: "shield", Address: at,
+		Detail: fmt.Sprintf("In %s of %s verifications.", m.suspected.text(f.Current.Totals), m.verifications.text(f.Current.Totals))}, drift}
+}
+
+func costGlance(f *figures) ui.Glance {
+	e := f.Current.Cost
+	g := ui.Glance{Name: "Cost per verification", Icon: "sliders", Detail: "There is no tariff yet.", Address: f.address(reportsPage, "view", "cost")}
+	switch {
+	case e == nil:
+	case f.Current.Verifications == 0:
+		g.Detail = noVerifications
+	default:
+		g.Detail, g.Badge = "By your tariff.", &ui.Badge{Text: money(e.PerVerification, e.Currency)}
+		if e.Comparison != nil {
+			g.Detail = "Against " + money(*e.Comparison, e.Currency) + " per check."
+		}
+	}
+	return g
+}

@@ -1,0 +1,81 @@
+package console_test
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+)
+
+// The head of operations reads the overview, narrows it to a branch, enters the tariff and reads the cost.
+func TestOverviewAndCost(t *testing.T) {
+	n := shared.Node(t)
+	home := n.TestTenant(t, "specimens")
+	const branch = "Harbour <b>"
+	client := home.Key(t, access.Operator)
+	home.Admin.Do(t, "PUT", "/v1/clients/"+client.ID+"/branch", appliancetest.JSON(map[string]string{"branch": branch})).Want(t, 200)
+	specimen(t, home)
+	p := employ(t, n, home, "Olga Meyer", access.TenantAdmin)
+	b := open(t, n, p)
+	b.goTo("/console")
+	b.until(`location.pathname === "/console/overview" && document.querySelector(".figure-table a")`)
+	got := ask[string](b, `document.querySelector(".stat-value").textContent + " in " + document.querySelector(".figure-table a").textContent`)
+	if got != "1 in "+branch {
+		t.Errorf("verifications: %s", got)
+	}
+	b.shot("overview")
+	b.click(".twin summary")
+	b.accessible("overview", looks()...)
+	b.click(".figure-table a")
+	b.until(`document.querySelector("[name=branch]")?.value === "` + branch + `"`)
+	ask[string](b, `document.querySelector("[name=zone]").value = "Asia/Kathmandu"`)
+	b.click("#range button")
+	b.until(`document.querySelector(".meta")?.textContent.includes("Asia/Kathmandu` + branch + `")`)
+	p.get(t, ask[string](b, `document.getElementById("export").getAttribute("href")`)).want(t, 200).has(t, "+05:45,"+branch)
+
+	b.goTo("/console/reports?view=cost")
+	b.click("#tariff")
+	b.until(`document.getElementById("prices")`)
+	for field, text := range map[string]string{"currency": "chf", "compute_hour": "0,40", "storage_gb_month": "0.05", "storage_months": "60",
+		"review_hour": "45", "price_per_check": "1,25"} {
+		b.do(sendKeys("#"+field, text))
+	}
+	b.shot("tariff")
+	b.accessible("tariff", looks()[0], looks()[3])
+	b.click("#prices button")
+	b.until(`document.getElementById("status")?.textContent === "The tariff was saved." && document.querySelector(".method")`)
+	if text := b.text(); !strings.Contains(text, "1.25 CHF") || !strings.Contains(text, "Shares of the cost") {
+		t.Errorf("the cost report:\n%s", text)
+	}
+	b.shot("cost")
+	b.accessible("cost", looks()[0], looks()[3])
+	b.goTo("/console/reports?view=fraud")
+	b.shot("fraud")
+	b.accessible("fraud", looks()[0], looks()[3])
+}
+
+func TestReportRangesAndMistakes(t *testing.T) {
+	n := shared.Node(t)
+	home := n.Tenant(t)
+	p := employ(t, n, home, "Olga Meyer", access.TenantAdmin)
+	for _, view := range []string{"", "reasons", "review", "fraud", "availability", "cost"} {
+		for _, days := range []string{"1", "365"} {
+			if page := p.get(t, "/console/reports?view="+view+"&days="+days).want(t, 200).has(t, `aria-current="true"`).page; strings.Contains(page, "NaN") {
+				t.Errorf("%s without data:\n%s", view, page)
+			}
+		}
+	}
+	p.get(t, "/console/overview").want(t, 200).has(t, "No verifications in this range.").has(t, "There is no tariff yet.")
+	p.get(t, "/console/overview?from=2026-03-02&to=2026-03-01").want(t, 400).has(t, `value="2026-03-02" required aria-invalid="true"`)
+	p.get(t, "/console/reports?zone=Berlin").want(t, 400).has(t, "Europe/Berlin")
+	p.get(t, "/console/reports?view=nothing").want(t, 404)
+
+	form := url.Values{"currency": {"EUR"}, "compute_hour": {"0"}, "storage_gb_month": {"0,023"}, "storage_months": {"60"}, "review_hour": {"1,200"}}
+	p.post(t, "/console/reports/tariff", form).want(t, 400).has(t, "Review, per hour: 1,200 can be read in two ways").has(t, `value="0,023"`)
+	form.Set("review_hour", "1200")
+	p.post(t, "/console/reports/tariff", form).want(t, 303)
+	employ(t, n, home, "Ada Meyer", access.Auditor).get(t, "/console/reports/tariff").want(t, 200).has(t, `value="0.023"`).has(t, "readonly")
+	employ(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, "/console/reports?view=cost").want(t, 200).has(t, "There is no tariff yet.")
+}

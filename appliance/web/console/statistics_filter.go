@@ -1,0 +1,139 @@
+package console
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"mime"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/ui"
+)
+
+const (
+	overviewPath = "/console/overview"
+	reportsPage  = "/console/reports"
+	// zoneCookie holds the browser's time zone. The script sets it.
+	zoneCookie = "__Host-zone"
+)
+
+// preset is a range that ends today.
+type preset struct {
+	name string
+	days int
+}
+
+func presets() []preset {
+	return []preset{{"Today", 1}, {"7 days", 7}, {"30 days", 30}, {"90 days", 90}, {"Year", 365}}
+}
+
+// dates returns the first and the last day of the preset.
+func (p preset) dates(now time.Time) (from, to string) {
+	today := time.Date(now.Year(), now.Month(), now.Day(), 0, 0, 0, 0, time.UTC)
+	return today.AddDate(0, 0, 1-p.days).Format(time.DateOnly), today.Format(time.DateOnly)
+}
+
+// figures holds the statistics that a page shows, and what the page needs to describe them and link to others.
+type figures struct {
+	*statistics.Report
+	now    time.Time  // in the report's zone
+	chosen url.Values // the parameters that links pass on
+}
+
+// loadFigures runs the query in the page's address. If that fails, the result still describes the query.
+func (v *requestContext) loadFigures() (*figures, error) {
+	in := v.r.URL.Query()
+	f := &figures{chosen: url.Values{}, now: v.Now().UTC()}
+	for _, name := range []string{"days", "from", "to", "zone", "branch"} {
+		if value := in.Get(name); value != "" {
+			f.chosen.Set(name, value)
+		}
+	}
+	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.browserZone()), Branch: in.Get("branch")}
+	if zone, err := time.LoadLocation(q.Zone); err == nil { // if not, Report says what is wrong
+		f.now = f.now.In(zone)
+	}
+	for _, p := range presets() {
+		if in.Get("days") == strconv.Itoa(p.days) {
+			q.From, q.To = p.dates(f.now)
+		}
+	}
+	report, err := v.Statistics.Report(v.ctx(), v.who, q)
+	if f.Report = report; err != nil {
+		f.Report = &statistics.Report{Query: q}
+	}
+	return f, err
+}
+
+// browserZone returns the browser's time zone, or UTC if it has sent none that the node knows.
+func (v *requestContext) browserZone() string {
+	if c, err := v.r.Cookie(zoneCookie); err == nil && c.Value != "" && c.Value != "Local" {
+		if _, err := time.LoadLocation(c.Value); err == nil {
+			return c.Value
+		}
+	}
+	return "UTC"
+}
+
+// address returns a link that keeps the range and the branch. changes holds alternating names and values; an empty
+// value removes its parameter.
+func (f *figures) address(path string, changes ...string) string {
+	q := maps.Clone(f.chosen)
+	for pair := range slices.Chunk(changes, 2) {
+		if q.Set(pair[0], pair[1]); pair[1] == "" {
+			q.Del(pair[0])
+		}
+	}
+	return (&url.URL{Path: path, RawQuery: q.Encode()}).String()
+}
+
+// filter returns the form that selects other figures for the same page.
+func (f *figures) filter(path, view string) ui.ReportFilter {
+	q := f.Query
+	out := ui.ReportFilter{Path: path, View: view, From: q.From, To: q.To, Zone: q.Zone, Notice: toSentence(f.Notice)}
+	for _, p := range presets() {
+		from, to := p.dates(f.now)
+		out.Presets = append(out.Presets, ui.Link{Text: p.name, Here: from == q.From && to == q.To,
+			Address: f.address(path, "view", view, "days", strconv.Itoa(p.days), "from", "", "to", "")})
+	}
+	options := []ui.Option{{Text: "All branches"}}
+	for _, name := range f.BranchNames {
+		options = append(options, ui.Option{Value: name, Text: statistics.BranchLabel(name)})
+	}
+	if q.Branch != "" && !slices.Contains(f.BranchNames, q.Branch) {
+		options = append(options, ui.Option{Value: q.Branch, Text: statistics.BranchLabel(q.Branch)})
+	}
+	out.Branches = selectOption(q.Branch, options...)
+	if len(f.Series) > 0 {
+		out.Export = f.address(reportsPage+"/export", "days", "", "from", q.From, "to", q.To, "zone", q.Zone)
+		last := f.Current.End.Add(-time.Second).In(f.now.Location()).Format("2 Jan 2006")
+		out.Range, out.Compared = last, "Compared with the day before"
+		if days := f.Current.End.Sub(f.Current.Start).Round(24*time.Hour) / (24 * time.Hour); days > 1 {
+			out.Range = f.Current.Start.In(f.now.Location()).Format("2 Jan 2006") + " – " + last
+			out.Compared = fmt.Sprintf("Compared with the previous %d days", days)
+		}
+	}
+	return out
+}
+
+// exportStatistics responds with the API's CSV file.
+func (v *requestContext) exportStatistics() error {
+	f, err := v.loadFigures()
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	if err := statistics.WriteCSV(&b, f.Report); err != nil {
+		return err
+	}
+	name := fmt.Sprintf("statistics-%s-%s.csv", f.Query.From, f.Query.To)
+	v.w.Header().Set("Content-Type", "text/csv; charset=utf-8")
+	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+	_, _ = v.w.Write(b.Bytes()) // a write error means that the client is gone
+	return nil
+}

@@ -1,0 +1,119 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/appliance/kyc/cost"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// TariffCommand returns the command that shows and sets the prices for cost reports.
+func TariffCommand() cli.Command {
+	return cli.Command{
+		Name: "report tariff", Online: true, Summary: "show or set the prices from which costs are estimated",
+		Manual: `
+Without flags, prints your organisation's tariff. With flags, changes these values and
+keeps the others, which needs the role tenant_admin. There are no default prices, so
+the first time needs every flag but --price-per-check. A price may have a decimal point
+or a decimal comma. The tariff also applies to reports about the past.
+
+Example:
+  gatehouse report tariff --currency EUR --compute-hour 0.40 --storage-gb-month 0.05 \
+    --storage-months 60 --review-hour 45 --price-per-check 1.20`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			changes := defineTariffFlags(fs)
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if err := cli.CheckArgs(args); err != nil {
+					return err
+				}
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.TariffStatus, error) {
+					now, err := n.Tariff(ctx)
+					if err != nil || len(changes) == 0 {
+						return now, err
+					}
+					next, err := changes.apply(now.Tariff)
+					if err != nil {
+						return nil, err
+					}
+					return n.SetTariff(ctx, next)
+				}, describeTariff)
+			}
+		},
+	}
+}
+
+// tariffChanges holds the effect of each flag that was given, by the flag's name.
+type tariffChanges map[string]func(*api.Tariff)
+
+func defineTariffFlags(fs *flag.FlagSet) tariffChanges {
+	changes := tariffChanges{}
+	price := func(name, usage string, field func(*api.Tariff) *float64) {
+		fs.Func(name, usage, func(text string) error {
+			v, bad := cost.ParsePrice(text)
+			if bad != nil {
+				return errors.New(bad.Detail)
+			}
+			changes[name] = func(t *api.Tariff) { *field(t) = v }
+			return nil
+		})
+	}
+	fs.Func("currency", "the currency's `CODE`, such as EUR", func(code string) error {
+		changes["currency"] = func(t *api.Tariff) { t.Currency = code }
+		return nil
+	})
+	fs.Func("storage-months", "evidence is stored for `N` months", func(text string) error {
+		months, err := strconv.Atoi(text)
+		if err != nil {
+			return errors.New("must be a whole number")
+		}
+		changes["storage-months"] = func(t *api.Tariff) { t.StorageMonths = months }
+		return nil
+	})
+	price("compute-hour", "the `PRICE` of an hour in which a worker verifies", func(t *api.Tariff) *float64 { return &t.ComputeHour })
+	price("storage-gb-month", "the `PRICE` of a GB of evidence for a month, with its copies", func(t *api.Tariff) *float64 { return &t.StorageGbMonth })
+	price("review-hour", "the `PRICE` of an hour of a reviewer", func(t *api.Tariff) *float64 { return &t.ReviewHour })
+	price("price-per-check", "a `PRICE` to compare with, or 0 for none", func(t *api.Tariff) *float64 { return &t.PricePerCheck })
+	return changes
+}
+
+// apply returns the changed tariff. now is nil if there is none yet.
+func (c tariffChanges) apply(now *api.Tariff) (next api.Tariff, err error) {
+	var missing []string
+	for _, name := range []string{"currency", "compute-hour", "storage-gb-month", "storage-months", "review-hour"} {
+		if c[name] == nil {
+			missing = append(missing, "--"+name)
+		}
+	}
+	if now != nil {
+		next = *now
+	} else if len(missing) > 0 {
+		return next, fmt.Errorf("%w: the first tariff also requires %s", cli.ErrUsage, strings.Join(missing, ", "))
+	}
+	for _, change := range c {
+		change(&next)
+	}
+	return next, nil
+}
+
+func describeTariff(s *api.TariffStatus) string {
+	t := s.Tariff
+	if t == nil {
+		return "There is no tariff, so reports have no cost. See 'gatehouse report tariff --help'.\n"
+	}
+	var w strings.Builder
+	price := func(v float64) string { return cost.FormatPrice(v) + " " + t.Currency }
+	cli.WriteField(&w, "compute", price(t.ComputeHour)+" an hour")
+	cli.WriteField(&w, "storage", fmt.Sprintf("%s per GB and month, for %d months", price(t.StorageGbMonth), t.StorageMonths))
+	cli.WriteField(&w, "review", price(t.ReviewHour)+" an hour")
+	if t.PricePerCheck > 0 {
+		cli.WriteField(&w, "compared with", price(t.PricePerCheck)+" per check")
+	}
+	return w.String()
+}
