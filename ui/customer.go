@@ -5,16 +5,24 @@ import "time"
 // Search is the page that finds customers, and lists the newest sessions.
 type Search struct {
 	Form
-	Text          string // what was searched for
-	Names         bool   // the user may search by name, and sees names
-	Found         *Found // nil unless the page shows the result of a search by name
-	States        []Option
-	After, Before string // dates
-	Sessions      []SessionRow
-	Next          string // link to earlier sessions, if any
+	Text  string // what was searched for
+	Names bool   // the user may search by name, and sees names
+	Found *Found // nil unless the page shows the result of a search by name
+	SessionFilter
+	MayStart bool   // the user may start a verification
+	Export   string // link to the export with these filters, if the user may export
+	Sessions []SessionRow
+	Next     string // link to earlier sessions, if any
 }
 
 func (*Search) template() string { return "search" }
+
+// SessionFilter holds the filters of a list of sessions.
+type SessionFilter struct {
+	States        []Option
+	After, Before string // dates
+	Metadata      string // a key and its value, joined by a colon
+}
 
 // Found is the result of a search for customers.
 type Found struct {
@@ -60,20 +68,21 @@ type Customer struct {
 	Linked    []string
 	Report    *KYCReportForm // nil until a purpose is chosen
 
-	Identity      []Pair
-	Source        string // the session that the identity is from
-	SourceText    string
-	Metadata      []Pair
-	Consent       *Consent
-	Kept          string // retention periods; empty if nothing is deleted automatically
-	Timeline      []TimelineEntry
-	Sessions      []SessionRow
-	OlderSessions int // those that are not listed
-	Screening     ScreeningHistory
-	NotScreened   string // why the tenant's customers are not screened, if so
-	OpenCases     []OpenCase
-	Holds         []CustomerHold
-	Typed         HoldForm
+	Identity            []Pair
+	Source              string // the session that the identity is from
+	SourceText          string
+	Metadata            []Pair
+	Consent             *Consent
+	Kept                string // retention periods; empty if nothing is deleted automatically
+	Timeline            []TimelineEntry
+	Sessions            []SessionRow
+	OlderSessions       int // those that are not listed
+	Screening           ScreeningHistory
+	NotScreened         string // why the tenant's customers are not screened, if so
+	OpenCases           []OpenCase
+	Holds               []CustomerHold
+	Typed               HoldForm
+	MayBlock, MayRelate bool
 
 	Erased      time.Time // zero if not erased
 	Certificate *ErasureStatus

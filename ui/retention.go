@@ -37,10 +37,11 @@ type Proposal struct {
 
 // DueDeletion is a person with data that is due for deletion.
 type DueDeletion struct {
-	Customer string
-	Ended    time.Time
-	What     string
-	Held     bool
+	Customer        string
+	Name, Reference string // empty unless the user may see them
+	Ended           time.Time
+	What            string
+	Held            bool
 }
 
 // HoldForm holds the form values for a new legal hold.
@@ -48,7 +49,20 @@ type HoldForm struct{ Held, Reason, Until string }
 
 // Hold is a legal hold on a person or a session.
 type Hold struct {
-	ID, Customer string
-	By           string
-	Since, Until time.Time
+	ID, Customer    string
+	Name, Reference string // empty unless the user may see them
+	By              string
+	Since, Until    time.Time
 }
+
+// Relationship is the page that records whether a person is the bank's customer.
+type Relationship struct {
+	Form
+	ID, Name, Reference string
+	Purpose             string
+	Now                 string // the relationship as reported so far, if it was
+	Kept                string // retention periods, if any
+	State, Since        string // as typed
+}
+
+func (*Relationship) template() string { return "relationship" }

@@ -18,6 +18,10 @@ type Session struct {
 	Applicant         Applicant
 	Report            *KYCReportForm // nil until a purpose is chosen
 
+	StartedBy string
+	MayUpload bool // it waits for pictures that the user may upload
+	MayBlock  bool
+
 	Monitoring bool // it is a monitoring record
 	Screening  ScreeningHistory
 }

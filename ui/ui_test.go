@@ -17,6 +17,8 @@ func every() []Page {
 		&Clients{}, &ClientDetail{}, &Webhooks{}, &WebhookDetail{}, &SingleSignOn{}, &Connectors{},
 		&Overview{}, &Reports{}, &Tariff{},
 		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
+		&NewVerification{}, &Progress{}, &Export{}, &Relationship{}, &Blocklist{}, &Blocking{}, &Unblocking{},
+		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
 }
 

@@ -176,6 +176,7 @@ const (
 	SessionCreate      Action = "session.create"
 	SessionEvidenceAdd Action = "session.evidence.add"
 	SessionExpire      Action = "session.expire"
+	SessionExport      Action = "session.export"
 	SessionFail        Action = "session.fail"
 	SessionReassign    Action = "session.reassign"
 	SessionRetry       Action = "session.retry"
@@ -360,6 +361,7 @@ var actionDescriptions = []actionDescription{
 	{action: SessionCreate, text: "a verification was started"},
 	{action: SessionEvidenceAdd, text: "evidence was added to a verification"},
 	{action: SessionExpire, text: "a verification was not submitted in time"},
+	{action: SessionExport, text: "a list of sessions with names was exported", since: 5, category: CategoryAccess},
 	{action: SessionFail, text: "a verification ended without a decision"},
 	{action: SessionReassign, text: "a verification that had not failed was reassigned to another node"},
 	{action: SessionRetry, text: "a verification was given to another worker"},

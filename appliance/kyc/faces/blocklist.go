@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -159,15 +160,47 @@ func (s *Service) GetBlocked(ctx context.Context, c access.Caller, entry string)
 	if err != nil {
 		return nil, "", err
 	}
-	u, _, err := s.store.Subject(c.Tenant, row.Subject)
+	reason, err := s.openReason(row)
 	if err != nil {
 		return nil, "", err
 	}
+	return row, reason, s.store.AuditAccess(ctx, c, row.Subject, proposal.Event(c, audit.AccessSubject, "blocklist_entry", row.Id))
+}
+
+// BlockedReasons returns the reasons for one page of the blocklist, by entry ID. It records each access in the audit
+// log before it returns. An entry that is damaged or was just removed has none, so that it does not hide the others.
+func (s *Service) BlockedReasons(ctx context.Context, c access.Caller, rows []*command.Blocked) (map[string]string, error) {
+	all := map[string]string{}
+	var seen []*command.Event
+	for _, row := range rows {
+		reason, err := s.openReason(row)
+		if errors.Is(err, problem.New(problem.Damaged, "")) || errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, keys.ErrErased) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		e := proposal.Event(c, audit.AccessSubject, "blocklist_entry", row.Id)
+		e.Subject, all[row.Id], seen = row.Subject, reason, append(seen, e)
+	}
+	for events := range slices.Chunk(seen, command.MaxEvents) {
+		if err := s.store.Record(ctx, c, events...); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (s *Service) openReason(row *command.Blocked) (string, error) {
+	u, _, err := s.store.Subject(row.Tenant, row.Subject)
+	if err != nil {
+		return "", err
+	}
 	b, err := u.Open(records.Place("blocked", "reason", row.Id), row.Sealed)
 	if err != nil {
-		return nil, "", records.DamagedError(err, "the reason of blocklist entry "+row.Id)
+		return "", records.DamagedError(err, "the reason of blocklist entry "+row.Id)
 	}
-	return row, string(b), s.store.AuditAccess(ctx, c, row.Subject, proposal.Event(c, audit.AccessSubject, "blocklist_entry", row.Id))
+	return string(b), nil
 }
 
 // Unblock erases a blocklist entry and returns its subject. When it returns, the face is in no gallery.

@@ -54,23 +54,9 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return nil, err
 	}
-	f, ok := format.Detect(head[:n])
-	class := f.MediaType()
-	switch {
-	case n == 0:
-		return nil, problem.New(problem.NotAPicture, "the body is empty").WithField(up.Slot)
-	case !ok:
-		return nil, problem.New(problem.NotAPicture, "the body is not a %s picture", format.Names()).WithField(up.Slot)
-	case up.Type != "" && !f.HasMediaType(up.Type):
-		return nil, problem.New(problem.BadMediaType, "the body is %s, but Content-Type says %s", class, up.Type).WithField(up.Slot)
-	}
-	types, most := s.nodes.PictureLimits()
-	if !slices.Contains(types, class) {
-		return nil, problem.New(problem.BadMediaType, "a node of the cluster runs an earlier release, which reads no %s: until it is upgraded send %s",
-			class, format.JoinAlternatives(types)).WithField(up.Slot)
-	}
-	if strings.HasPrefix(up.Slot, records.FramePrefix) {
-		most = min(most, records.MaxFrame)
+	class, most, err := s.checkFormat(up.Slot, up.Type, head[:n])
+	if err != nil {
+		return nil, err
 	}
 	now := s.store.Now()
 	e := &command.Evidence{Id: id.New(id.Evidence, now, s.store.Rand), Slot: up.Slot, Class: class, AddedNs: now.UnixNano()}
@@ -78,7 +64,7 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	body := io.TeeReader(io.MultiReader(bytes.NewReader(head[:n]), up.Body), sum)
 	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), body, most)
 	if errors.Is(err, blob.ErrTooLarge) {
-		return nil, problem.New(problem.TooLarge, "the picture is too large").WithField(up.Slot).WithLimit(fmt.Sprintf("%d bytes", most))
+		return nil, tooLargeError(up.Slot, most)
 	}
 	if err != nil {
 		return nil, records.BlobProblem(err, up.Slot)
@@ -137,6 +123,34 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 		}
 	}
 	return nil, problem.New(problem.SessionClosed, "the evidence was replaced in the meantime")
+}
+
+// checkFormat returns the media type of a file that begins with head, and its size limit in bytes. declared is the
+// type that the client stated, if any.
+func (s *Service) checkFormat(slot, declared string, head []byte) (class string, most int64, err error) {
+	f, ok := format.Detect(head)
+	class = f.MediaType()
+	switch {
+	case len(head) == 0:
+		return "", 0, problem.New(problem.NotAPicture, "the body is empty").WithField(slot)
+	case !ok:
+		return "", 0, problem.New(problem.NotAPicture, "the body is not a %s picture", format.Names()).WithField(slot)
+	case declared != "" && !f.HasMediaType(declared):
+		return "", 0, problem.New(problem.BadMediaType, "the body is %s, but Content-Type says %s", class, declared).WithField(slot)
+	}
+	types, most := s.nodes.PictureLimits()
+	if !slices.Contains(types, class) {
+		return "", 0, problem.New(problem.BadMediaType, "a node of the cluster runs an earlier release, which reads no %s: until it is upgraded send %s",
+			class, format.JoinAlternatives(types)).WithField(slot)
+	}
+	if strings.HasPrefix(slot, records.FramePrefix) {
+		most = min(most, records.MaxFrame)
+	}
+	return class, most, nil
+}
+
+func tooLargeError(slot string, most int64) error {
+	return problem.New(problem.TooLarge, "the picture is too large").WithField(slot).WithLimit(fmt.Sprintf("%d bytes", most))
 }
 
 // explainRefusal returns a more specific error for a session that accepts no picture.

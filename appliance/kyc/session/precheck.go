@@ -90,13 +90,9 @@ func (s *Service) recordSpecimen(ctx context.Context, row *command.Session, e *c
 	if err != nil {
 		return err
 	}
-	o, err := analysis.IdentifySpecimen(ctx, s.engine, b, e.Slot)
+	o, err := s.identifySpecimen(ctx, e.Slot, b)
 	if err != nil {
 		return err
-	}
-	if o.Shown == specimen.Selfie && e.Slot != "selfie" || o.Shown == specimen.Document && !strings.HasPrefix(e.Slot, "document_") {
-		return problem.New(problem.NotASpecimen, "the specimen %s represents %s, but was sent as %s", o.Name, o.Shown, e.Slot).WithField(e.Slot).
-			WithAdvice("send it in the slot that it is for, and 'approved' in this one")
 	}
 	e.Specimen = o.Name
 	if !glance {
@@ -117,4 +113,17 @@ func (s *Service) recordSpecimen(ctx context.Context, row *command.Session, e *c
 		e.Refused = why.Code
 	}
 	return nil
+}
+
+// identifySpecimen returns the outcome that a specimen encodes, if it is one for the slot.
+func (s *Service) identifySpecimen(ctx context.Context, slot string, data []byte) (*specimen.Outcome, error) {
+	o, err := analysis.IdentifySpecimen(ctx, s.engine, data, slot)
+	if err != nil {
+		return nil, err
+	}
+	if o.Shown == specimen.Selfie && slot != "selfie" || o.Shown == specimen.Document && !strings.HasPrefix(slot, "document_") {
+		return nil, problem.New(problem.NotASpecimen, "the specimen %s represents %s, but was sent as %s", o.Name, o.Shown, slot).WithField(slot).
+			WithAdvice("send it in the slot that it is for, and 'approved' in this one")
+	}
+	return o, nil
 }

@@ -22,6 +22,7 @@ func nothing() map[string]string {
 	return map[string]string{"session": session, "case": id.WithKind(id.Case, session), "subject": id.New(id.Subject, now, rand.Reader),
 		"user":   id.New(id.User, now, rand.Reader),
 		"client": id.New(id.Client, now, rand.Reader), "webhook": id.New(id.Webhook, now, rand.Reader),
+		"entry":   id.New(id.Block, now, rand.Reader),
 		"picture": "selfie", "seq": "0", "list": "nothing", "link": "nothing", "asset": "nothing.js"}
 }
 
@@ -107,6 +108,9 @@ func TestOtherTenant(t *testing.T) {
 	theirs["user"] = home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201).Text(t, "id")
 	theirs["client"] = home.Admin.ID
 	theirs["webhook"] = home.Admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
+	theirs["entry"] = home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", uploadForm(t, map[string]string{
+		"session": theirs["session"], "reason": "x"})).
+		Want(t, 201).Text(t, "id")
 	stranger := employ(t, n, n.Tenant(t), "stranger", access.Roles()[1:]...)
 	random := regexp.MustCompile(`req_[0-9a-z]+|(nonce|value)="[^"]*"|(ses|cas|sub|usr)_[0-9a-z]{26}`) // and the keys of forms
 	tried := 0

@@ -145,6 +145,27 @@ func (v *requestContext) downloadProof() error {
 	return v.sendAttachment(fmt.Sprintf("event-%d.tlog-proof", seq), "text/plain; charset=utf-8", proof)
 }
 
+// downloadTrustPolicy responds with the keys that an auditor needs to verify an export.
+func (v *requestContext) downloadTrustPolicy() error {
+	policy, err := v.AuditLog.TrustPolicy(v.ctx(), v.who.Tenant)
+	if err != nil {
+		return err
+	}
+	return v.sendAttachment("trust-policy.txt", "text/plain; charset=utf-8", []byte(policy))
+}
+
+func (v *requestContext) downloadCheckpoint() error {
+	log, err := v.selectLog(v.r.URL.Query().Get("log"))
+	if err != nil {
+		return err
+	}
+	note, err := v.AuditLog.Checkpoint(v.ctx(), log)
+	if err != nil {
+		return err
+	}
+	return v.sendAttachment("checkpoint.txt", "text/plain; charset=utf-8", note)
+}
+
 // sendAttachment sends b as a file attachment.
 func (v *requestContext) sendAttachment(name, kind string, b []byte) error {
 	h := v.w.Header()

@@ -21,6 +21,8 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
@@ -36,6 +38,7 @@ type Config struct {
 	Engine   *engine.Engine
 	Admin    *admin.Service
 	AuditLog *auditlog.Service
+	Backup   *archiver.Archiver
 	Members  *membership.Service
 	Staff    *staff.Service
 	Webhooks *webhook.Notifier
@@ -52,6 +55,13 @@ type Config struct {
 	ReceivePack func(http.ResponseWriter, *http.Request, access.Caller, *string) error
 	// Profile returns a client's profile without a key, for somebody who has opened the console at host.
 	Profile func(host string) (api.Profile, error)
+	// ReceiveForm reads a form with pictures into memory, until the caller releases it. most holds the size limits
+	// of its fields.
+	ReceiveForm func(w http.ResponseWriter, r *http.Request, most map[string]int) (in map[string][]byte, release func(), err error)
+	// ParseSession validates the request for a new session, as the API does.
+	ParseSession func(api.SessionRequest, time.Time) (session.Request, error)
+	// ExportSessions streams the sessions that match a query as CSV, within the limit on concurrent exports.
+	ExportSessions func(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, separator rune) error
 	// ScreenFile screens the file of a form and streams the result, as the API does.
 	ScreenFile func(http.ResponseWriter, *http.Request, access.Caller) error
 	// ExportSubject responds with the archive of a person's data, as the API does.

@@ -94,13 +94,11 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 	p.Source, p.SourceText, p.Identity, p.OpenCases = u.Label.Source, identitySource(u), identityFacts(u), openCases(u)
 	p.MayErase, p.MayExport, p.MayHold = v.mayOpen("eraseCustomer"), v.mayOpen("exportCustomer"), v.mayOpen("setHold")
 	p.MayUnmonitor = u.Monitoring != nil && u.Monitoring.MonitoringEndedNs == 0 && v.mayOpen("endMonitoring")
+	p.MayBlock, p.MayRelate = v.mayOpen("addBlocked") && u.Document != nil, v.mayOpen("setRelationship")
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
 	}
-	if is := u.Person.Relationship; is != "" {
-		p.Relation = map[string]string{state.RelationshipActive: "Customer since ", state.RelationshipEnded: "Relationship ended on "}[is] +
-			timeFromNs(u.Person.RelationshipNs).Format(dayLayout)
-	}
+	p.Relation = relationshipText(u)
 	why, err := v.Screening.NotScreened(v.who.Tenant)
 	if err != nil {
 		return err
@@ -125,6 +123,15 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 	holds, err := v.Reporting.Holds(v.ctx(), v.who, p.ID)
 	finishTimeline(p, holds)
 	return err
+}
+
+// relationshipText describes the relationship that the bank has reported, or returns "".
+func relationshipText(u *subject.Profile) string {
+	if u.Person.Relationship == "" {
+		return ""
+	}
+	return map[string]string{state.RelationshipActive: "Customer since ", state.RelationshipEnded: "Relationship ended on "}[u.Person.Relationship] +
+		timeFromNs(u.Person.RelationshipNs).Format(dayLayout)
 }
 
 func identitySource(u *subject.Profile) string {

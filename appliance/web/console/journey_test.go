@@ -109,6 +109,7 @@ func TestWithoutScript(t *testing.T) {
 			t.Errorf("the queue is not the rest: %s", page)
 		}
 	})
+	t.Run("upload, blocklist and export", func(t *testing.T) { dailyTasks(t, p, home) })
 	t.Run("retention", func(t *testing.T) { retention(t, p, home, id.WithKind(id.Session, cases[3])) })
 	t.Run("rules and settings", func(t *testing.T) { policies(t, p, home) })
 	t.Run("personal data after a while", func(t *testing.T) {
@@ -149,6 +150,7 @@ func TestWithoutScript(t *testing.T) {
 	others := []string{"openApprovals",
 		"blockFace", "judgeHit", "importList", "activateList", "undoList", "removeList", "screenName", "signInByPasskey", "signInToDemo",
 		"signInByProvider", "confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
+	others = append(others, "enableBackup", "runBackup", "changeBackupSecret", "disableBackup") // see TestBackups
 	left := map[string]bool{}
 	for _, l := range home.Leaves(t) {
 		left[l.Req.Route+" "+l.Action] = true

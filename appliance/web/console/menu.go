@@ -23,6 +23,7 @@ func menuEntries() []menuEntry {
 		{"", "openSessions", "Customers", "people", "s", []string{"/console/customers", "/console/find"}},
 		{"", "openApprovals", "Approvals", "four-eyes", "p", nil},
 		{"Compliance", "openLists", "Watchlists", "list", "l", []string{"/console/screening", "/console/rescreening"}},
+		{"Compliance", "openBlocklist", "Blocklist", "flag", "b", nil},
 		{"Compliance", "openReports", "Reports", "chart", "d", nil},
 		{"Compliance", "openRetention", "Retention", "archive", "r", nil},
 		{"Compliance", "openAudit", "Audit log", "file", "a", nil},
@@ -31,6 +32,7 @@ func menuEntries() []menuEntry {
 		{"Administration", "openStaff", "Staff and roles", "person", "t", nil},
 		{"Administration", "openIntegrations", "Integrations", "swap", "i", nil},
 		{"System", "openCluster", "System health", "cluster", "c", nil},
+		{"System", "openBackups", "Backups", "archive", "k", nil},
 		{"System", "openGalleries", "Face galleries", "face", "f", nil},
 		{"System", "openModels", "Models", "model", "m", nil},
 	}

@@ -92,7 +92,29 @@ func (v *requestContext) retentionPage() (*ui.Retention, error) {
 		p.Holds = append(p.Holds, ui.Hold{ID: h.Object, Customer: h.Subject, By: v.actorLabel(h.By.GetId()),
 			Since: timeFromNs(h.CreatedNs), Until: timeFromNs(h.UntilNs)})
 	}
-	return p, err
+	if err != nil {
+		return nil, err
+	}
+	return p, v.nameRetained(p)
+}
+
+// nameRetained adds the names of the customers on the retention page.
+func (v *requestContext) nameRetained(p *ui.Retention) error {
+	var ids []string
+	for _, d := range p.Due {
+		ids = append(ids, d.Customer)
+	}
+	for _, h := range p.Holds {
+		ids = append(ids, h.Customer)
+	}
+	labels, err := v.Subjects.Labels(v.ctx(), v.who, "retention", ids...)
+	for i, d := range p.Due {
+		p.Due[i].Name, p.Due[i].Reference = labels[d.Customer].Name, labels[d.Customer].Reference
+	}
+	for i, h := range p.Holds {
+		p.Holds[i].Name, p.Holds[i].Reference = labels[h.Customer].Name, labels[h.Customer].Reference
+	}
+	return err
 }
 
 // expiringData describes which of a subject's data will have been deleted by until.

@@ -23,7 +23,7 @@ func (v *requestContext) find() error {
 			return v.redirect(path + named)
 		}
 	}
-	p := &ui.Search{Form: newForm(), Text: text, Names: session.IsStaff(v.who)}
+	p := &ui.Search{Form: newForm(), Text: text, Names: session.IsStaff(v.who), MayStart: v.mayOpen("openNewVerification")}
 	if err := directory.CheckQuery(text); err != nil {
 		return &formError{"Customers", p, err}
 	}

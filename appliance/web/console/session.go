@@ -31,6 +31,8 @@ func (v *requestContext) showSession() error {
 	if session.IsStaff(v.who) { // branch staff can open neither
 		p.Case, p.Customer = s.Case, s.Subject
 	}
+	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
+	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && hasEvidence(s.Session, session.Selfie)
 	for _, one := range s.Votes {
 		p.Steps = append(p.Steps, ui.HistoryEntry{At: timeFromNs(one.AtNs), Who: v.Staff.Name(v.who.Tenant, one.By.GetId()),
 			Text: wording.Step(one.Action, one.Outcome, one.Reason)})

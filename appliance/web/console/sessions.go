@@ -3,6 +3,7 @@ package console
 import (
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/base/problem"
@@ -57,9 +58,9 @@ func sessionStatus(s string) ui.Status {
 
 func (v *requestContext) showSessions() error {
 	in := v.r.URL.Query()
-	p := &ui.Search{Form: newForm(), States: selectOption(in.Get("state"), stateOptions()...), After: in.Get("after"), Before: in.Get("before")}
-	for i := range p.States {
-		p.States[i].Text = capitalise(p.States[i].Text)
+	p := &ui.Search{Form: newForm(), SessionFilter: filterView(in), MayStart: v.mayOpen("openNewVerification")}
+	if v.mayOpen("openExport") {
+		p.Export = exportPath + "?" + in.Encode()
 	}
 	if p.Names = session.IsStaff(v.who); p.Names {
 		v.Subjects.Directory.Prepare(v.who.Tenant) // a search is likely to follow
@@ -70,22 +71,52 @@ func (v *requestContext) showSessions() error {
 	return v.render("Customers", p)
 }
 
-// listSessions fills p with the sessions that match the filter.
-func (v *requestContext) listSessions(p *ui.Search, in url.Values) (err error) {
-	q := session.Query{State: in.Get("state"), Newest: true, Limit: sessionsPerPage, Last: in.Get("last")}
-	if !slices.ContainsFunc(p.States, func(o ui.Option) bool { return o.Chosen }) {
-		return problem.New(problem.BadValue, "there is no state %.40q", q.State).WithField("state")
+// filterView returns the filters of a list of sessions as they were typed.
+func filterView(in url.Values) ui.SessionFilter {
+	f := ui.SessionFilter{States: selectOption(in.Get("state"), stateOptions()...), After: in.Get("after"), Before: in.Get("before"),
+		Metadata: in.Get("metadata")}
+	for i := range f.States {
+		f.States[i].Text = capitalise(f.States[i].Text)
 	}
-	if q.Last != "" && id.Check(id.Session, q.Last) != nil {
-		return problem.New(problem.BadValue, "invalid pagination link")
+	return f
+}
+
+// parseFilter returns the query for the filters of a list of sessions.
+func parseFilter(in url.Values) (q session.Query, err error) {
+	q = session.Query{State: in.Get("state"), Newest: true}
+	if !slices.ContainsFunc(stateOptions(), func(o ui.Option) bool { return o.Value == q.State }) {
+		return q, problem.New(problem.BadValue, "there is no state %.40q", q.State).WithField("state")
 	}
-	if q.After, err = parseDay("after", p.After); err != nil {
-		return err
+	if q.After, err = parseDay("after", in.Get("after")); err != nil {
+		return q, err
 	}
-	if q.Before, err = parseDay("before", p.Before); err != nil {
-		return err
-	} else if !q.Before.IsZero() {
+	if q.Before, err = parseDay("before", in.Get("before")); err != nil {
+		return q, err
+	}
+	if !q.Before.IsZero() {
+		if q.Before.Before(q.After) {
+			return q, problem.New(problem.BadValue, "the last day is before the first").WithField("before")
+		}
 		q.Before = q.Before.AddDate(0, 0, 1) // include the whole day
+	}
+	if pair := strings.TrimSpace(in.Get("metadata")); pair != "" {
+		key, value, _ := strings.Cut(pair, ":")
+		q.Metadata = session.MetadataPair{Key: strings.ToLower(strings.TrimSpace(key)), Value: strings.TrimSpace(value)}
+		if q.Metadata.Key == "" || q.Metadata.Value == "" {
+			return q, problem.New(problem.BadValue, "metadata must be a key and its value, such as product:savings").WithField("metadata")
+		}
+	}
+	return q, nil
+}
+
+// listSessions fills p with the sessions that match the filter.
+func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
+	q, err := parseFilter(in)
+	if err != nil {
+		return err
+	}
+	if q.Limit, q.Last = sessionsPerPage, in.Get("last"); q.Last != "" && id.Check(id.Session, q.Last) != nil {
+		return problem.New(problem.BadValue, "invalid pagination link")
 	}
 	rows, last, err := v.Sessions.Find(v.ctx(), v.who, q)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"regexp"
 	"runtime/debug"
 	"strings"
+	"sync"
 	"time"
 
 	"gatehouse/appliance/account/staff"
@@ -133,16 +134,20 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			"client", c.Client, "ms", took.Milliseconds(), "bytes", out.bytes)
 	}()
 	control := http.NewResponseController(out)
+	drain := sync.OnceFunc(func() { drainBody(control, r, c.Client != "") })
+	if console.OwnsPath(r.URL.Path) { // a page is larger than the response's buffer, so it would be sent before the drain
+		out.beforeError = drain
+	}
 	err := errors.Join(control.SetReadDeadline(start.Add(anonymousTimeout)), control.SetWriteDeadline(start.Add(bodyTimeout+rest.MaxWait)))
 	if err == nil {
 		err = g.dispatch(out, r, &c, &route)
 	}
 	if err != nil {
 		g.logServerError(c, route, err)
-		drainBody(control, r, c.Client != "") // first, because a page overflows the response's buffer and is sent at once
 		g.writeError(out, r, c, err)
-	} else if out.code >= http.StatusBadRequest {
-		drainBody(control, r, c.Client != "")
+	}
+	if out.code >= http.StatusBadRequest {
+		drain()
 	}
 }
 

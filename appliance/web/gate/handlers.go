@@ -37,6 +37,7 @@ func New(c Config) (*Handlers, error) {
 		State: c.Sources.State, Log: c.Log, Now: c.Now, Webhooks: c.Webhooks, Profile: c.Profile,
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
 		ScreenFile: server.ServeFileScreening, ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
+		ReceiveForm: server.ReceiveForm, ParseSession: rest.ParseSessionRequest, ExportSessions: server.SendSessionExport, Backup: c.Backup,
 	})
 	if err != nil {
 		return nil, err

@@ -17,6 +17,8 @@ type responseWriter struct {
 	code  int
 	bytes int64
 
+	beforeError func() // called before the header of an error response is written; may be nil
+
 	legacy       *released.Responses // nil if the client uses the current version
 	pattern      string              // route pattern
 	pendingShape *released.Shape     // shape of the JSON body for which the header is held back
@@ -27,6 +29,9 @@ type responseWriter struct {
 func (a *responseWriter) WriteHeader(code int) {
 	if a.code == 0 {
 		a.code = code
+	}
+	if code >= http.StatusBadRequest && a.beforeError != nil {
+		a.beforeError()
 	}
 	if a.legacy != nil {
 		switch a.Header().Get("Content-Type") {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"mime/multipart"
 	"net/http"
 	"strings"
@@ -19,7 +20,7 @@ const maxPartHeader = 16 << 10
 type formReader struct {
 	parts *multipart.Reader
 	guard *limitedBody
-	seen  map[string]bool // picture slots read so far
+	seen  map[string]bool // picture slots and filled fields read so far
 }
 
 func newFormReader(r *http.Request) (*formReader, error) {
@@ -56,31 +57,53 @@ func readFields(r *http.Request, most map[string]int) (map[string][]byte, error)
 	if err != nil {
 		return nil, err
 	}
+	return parts.fields(most)
+}
+
+// ReceiveForm reads a browser's form into memory, within the budget for buffered forms, until the caller calls
+// release. Fields that were left empty are absent. After an error it returns the fields before the faulty one, so
+// that the form can be shown again.
+func (s *Server) ReceiveForm(w http.ResponseWriter, r *http.Request, most map[string]int) (in map[string][]byte, release func(), err error) {
+	body := &budgetedReader{ReadCloser: http.MaxBytesReader(w, r.Body, formMemory()), budget: &s.forms, full: func() error {
+		return problem.New(problem.Overloaded, "too many uploads of large pictures are already running")
+	}}
+	r.Body, release = body, func() { s.forms.release(body.n) }
+	parts, err := newFormReader(r)
+	if err != nil {
+		return nil, release, err
+	}
+	in, err = parts.fields(most)
+	maps.DeleteFunc(in, func(name string, _ []byte) bool { return !parts.seen[name] })
+	return in, release, err
+}
+
+// fields reads the remaining parts as readFields does. After an error it returns the parts before the faulty one.
+func (f *formReader) fields(most map[string]int) (map[string][]byte, error) {
 	all := map[string][]byte{}
 	for {
-		p, err := parts.next()
+		p, err := f.next()
 		if errors.Is(err, io.EOF) {
-			return all, parts.drain()
+			return all, f.drain()
 		}
 		if err != nil {
-			return nil, err
+			return all, err
 		}
 		name := p.FormName()
 		limit, known := most[name]
 		if !known {
-			return nil, problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
+			return all, problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
 		}
 		if all[name] != nil {
-			return nil, problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
+			return all, problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
 		}
 		b, err := io.ReadAll(io.LimitReader(p, int64(limit)+1))
 		if err != nil {
-			return nil, wrapFormError(err)
+			return all, wrapFormError(err)
 		}
 		if len(b) > limit {
-			return nil, problem.New(problem.TooLarge, "the part %s is too large", name).WithField(name).WithLimit(fmt.Sprintf("%d bytes", limit))
+			return all, problem.New(problem.TooLarge, "the part %s is too large", name).WithField(name).WithLimit(fmt.Sprintf("%d bytes", limit))
 		}
-		all[name] = b
+		all[name], f.seen[name] = b, len(b) > 0 || p.FileName() != ""
 	}
 }
 

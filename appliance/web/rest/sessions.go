@@ -36,7 +36,7 @@ func (s *Server) CreateSession(w http.ResponseWriter, r *http.Request, params ap
 		if err != nil {
 			return err
 		}
-		req, err := parseSessionRequest(in, s.Now())
+		req, err := ParseSessionRequest(in, s.Now())
 		if err != nil {
 			return err
 		}
@@ -56,8 +56,8 @@ func (s *Server) CreateSession(w http.ResponseWriter, r *http.Request, params ap
 
 var textVersionPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
-// parseSessionRequest validates and converts a request for a new session.
-func parseSessionRequest(in api.SessionRequest, now time.Time) (session.Request, error) {
+// ParseSessionRequest validates and converts a request for a new session.
+func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request, error) {
 	out := session.Request{Kind: string(in.Kind), Batch: in.Priority != nil && *in.Priority == api.SessionPriorityBatch}
 	bad := func(field, format string, args ...any) (session.Request, error) {
 		return out, problem.New(problem.BadValue, format, args...).WithField(field)

@@ -100,7 +100,7 @@ func (s *Server) createFormSession(r *http.Request, c access.Caller, key *api.Id
 	if err := decodeStrict(b, &in); err != nil {
 		return "", false, err
 	}
-	req, err := parseSessionRequest(in, s.Now())
+	req, err := ParseSessionRequest(in, s.Now())
 	if err != nil {
 		return "", false, err
 	}

@@ -1,0 +1,217 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"unicode/utf8"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/ui"
+)
+
+const (
+	blocklistPath   = "/console/blocklist"
+	blockingTitle   = "Add to blocklist"
+	unblockingTitle = "Remove from blocklist"
+	entriesPerPage  = 50 // as in the API
+)
+
+// showBlocklist lists the entries. It shows their reasons only after recent authentication, like other personal data.
+func (v *requestContext) showBlocklist() error {
+	in := v.r.URL.Query()
+	if after := in.Get("after"); after != "" && id.Check(id.Block, after) != nil {
+		return problem.New(problem.BadValue, "invalid pagination link")
+	}
+	unconfirmed := v.requireRecentAuth()
+	if unconfirmed != nil && (in.Has("reasons") || !errors.Is(unconfirmed, problem.New(problem.ConfirmFirst, ""))) {
+		return unconfirmed
+	}
+	rows, err := v.Faces.Blocklist(v.ctx(), v.who, in.Get("after"), entriesPerPage+1)
+	if err != nil {
+		return err
+	}
+	p := &ui.Blocklist{MayChange: v.mayOpen("addBlocked")}
+	if len(rows) > entriesPerPage {
+		rows = rows[:entriesPerPage]
+		p.Next = blocklistPath + "?after=" + rows[len(rows)-1].Id
+	}
+	var reasons map[string]string
+	if v.setBlocklistPurpose(); unconfirmed != nil {
+		p.ShowReasons = blocklistPath + "?" + url.Values{"after": {in.Get("after")}, "reasons": {"yes"}}.Encode()
+	} else if reasons, err = v.Faces.BlockedReasons(v.ctx(), v.who, rows); err != nil {
+		return err
+	}
+	if p.Entries, err = v.blockedViews(rows, reasons); err != nil {
+		return err
+	}
+	return v.render("Blocklist", p)
+}
+
+// setBlocklistPurpose sets the purpose for the audit log from the user's role, which gives no other reason to open the list.
+func (v *requestContext) setBlocklistPurpose() {
+	if v.who.Purpose = "review"; v.who.HasRole(access.Compliance) {
+		v.who.Purpose = "compliance"
+	}
+}
+
+func (v *requestContext) blockedViews(rows []*command.Blocked, reasons map[string]string) (all []ui.BlockedFace, err error) {
+	var sessions []string
+	for _, row := range rows {
+		if row.Session != "" {
+			sessions = append(sessions, row.Session)
+		}
+	}
+	labels, err := v.Subjects.Labels(v.ctx(), v.who, "blocklist", sessions...)
+	if err != nil {
+		return nil, err
+	}
+	needy, pack, err := v.Migration.EntriesNeedingOldPack(rows...)
+	for _, row := range rows {
+		l, onFile := labels[row.Session]
+		one := ui.BlockedFace{ID: row.Id, Name: l.Name, Reference: l.Reference, Session: row.Session, OnFile: onFile, Reason: reasons[row.Id],
+			By: v.actorLabel(row.CreatedBy), At: timeFromNs(row.CreatedNs)}
+		if needy[row.Id] {
+			one.NeedsPack = pack
+		}
+		all = append(all, one)
+	}
+	return all, err
+}
+
+func (v *requestContext) showBlocking() error {
+	u := &upload{parts: map[string][]byte{"from": []byte(v.r.URL.Query().Get("from"))}}
+	p := blockingPage(u)
+	if from := u.text("from"); id.Check(id.Session, from) == nil || id.Check(id.Subject, from) == nil {
+		labels, err := v.Subjects.Labels(v.ctx(), v.who, "blocklist", from)
+		if err != nil {
+			return err
+		}
+		l, onFile := labels[from]
+		p.Chosen, p.Name, p.Reference = onFile, l.Name, l.Reference
+	}
+	return v.render(blockingTitle, p)
+}
+
+func blockingPage(u *upload) *ui.Blocking {
+	return &ui.Blocking{Form: u.form(), From: u.value("from"), Face: u.file("face"), Reason: u.value("reason")}
+}
+
+func (v *requestContext) addBlocked() error {
+	u := v.receiveUpload([]string{"from", "reason"}, []string{"face"})
+	defer u.release()
+	if u.err() == nil {
+		v.blockFrom(u)
+	}
+	if err := u.err(); err != nil {
+		return &formError{blockingTitle, blockingPage(u), err}
+	}
+	return v.redirect(blocklistPath, "done", "entry-added")
+}
+
+// blockFrom adds the face that the form names, or notes in u why it cannot.
+func (v *requestContext) blockFrom(u *upload) {
+	from, reason, field := u.text("from"), u.text("reason"), "face"
+	picture, chosen := u.parts["face"]
+	u.require(reason != "" && utf8.RuneCountInString(reason) <= maxReason, "reason", fmt.Sprintf("Give a reason of at most %d characters.", maxReason))
+	u.require(chosen != (from != ""), "from", "Enter an ID or choose a picture, but not both.")
+	u.require(!chosen || len(picture) > 0, "face", "The file is empty.")
+	probe := faces.Probe{Picture: picture}
+	if from != "" {
+		var err error
+		field = "from"
+		probe.Session, err = v.sessionOf(strings.ToLower(from))
+		u.blame(field, err)
+	}
+	if u.err() != nil {
+		return
+	}
+	idem, err := v.uploadKey(u)
+	if err == nil {
+		err = v.Alone(v.who, v.r, func() error { _, err := v.Faces.Block(v.ctx(), v.who, probe, reason, idem); return err })
+	}
+	u.blame(field, err)
+}
+
+// sessionOf returns the session that an ID stands for: for a customer, the one that their identity is from.
+func (v *requestContext) sessionOf(text string) (string, error) {
+	if id.Check(id.Case, text) == nil {
+		text = id.WithKind(id.Session, text)
+	}
+	if id.Check(id.Session, text) != nil && id.Check(id.Subject, text) != nil {
+		found, err := v.sessionByShortID(text)
+		if err != nil || found != "" {
+			return found, err
+		}
+		return "", problem.New(problem.NotFound, "this is not the ID of a customer, verification or case").WithField("from")
+	}
+	labels, err := v.Subjects.Labels(v.ctx(), v.who, "blocklist", text)
+	l, onFile := labels[text]
+	switch {
+	case err != nil:
+		return "", err
+	case !onFile:
+		return "", problem.New(problem.NotFound, "nobody on file has this ID").WithField("from")
+	case id.Check(id.Session, text) == nil:
+		return text, nil
+	case l.Source == "":
+		return "", problem.New(problem.NotFound, "no document of this customer was read; enter the ID of one of their verifications").WithField("from")
+	}
+	return l.Source, nil
+}
+
+// removalReasons returns the reasons for removing an entry, with the API's values.
+func removalReasons(chosen string) []ui.Option {
+	return selectOption(chosen, ui.Option{Text: "Choose a reason"}, ui.Option{Value: "error", Text: "Added in error"},
+		ui.Option{Value: "retention", Text: "No longer needed"}, ui.Option{Value: "subject_request", Text: "Request by the person"},
+		ui.Option{Value: "legal", Text: "Legal obligation"})
+}
+
+func (v *requestContext) unblockingPage() (*ui.Unblocking, error) {
+	v.setBlocklistPurpose()
+	p := &ui.Unblocking{Form: newForm(), Entry: ui.BlockedFace{ID: v.r.PathValue("entry")}, Reasons: removalReasons(v.r.PostForm.Get("reason"))}
+	row, reason, err := v.Faces.GetBlocked(v.ctx(), v.who, p.Entry.ID)
+	if errors.Is(err, problem.New(problem.Damaged, "")) { // it must be possible to remove a damaged entry
+		return p, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	all, err := v.blockedViews([]*command.Blocked{row}, map[string]string{row.Id: reason})
+	if err != nil {
+		return nil, err
+	}
+	p.Entry = all[0]
+	return p, nil
+}
+
+func (v *requestContext) showUnblocking() error {
+	if err := v.requireRecentAuth(); err != nil {
+		return err
+	}
+	p, err := v.unblockingPage()
+	if err != nil {
+		return err
+	}
+	return v.render(unblockingTitle, p)
+}
+
+func (v *requestContext) removeBlocked() error {
+	reason := v.r.PostForm.Get("reason")
+	if !anyChosen(removalReasons(reason)) {
+		p, err := v.unblockingPage()
+		if err != nil {
+			return err
+		}
+		return &formError{unblockingTitle, p, problem.New(problem.BadValue, "choose a reason for the removal").WithField("reason")}
+	}
+	if _, err := v.Faces.Unblock(v.ctx(), v.who, v.r.PathValue("entry"), reason); err != nil {
+		return err
+	}
+	return v.redirect(blocklistPath, "done", "entry-removed")
+}

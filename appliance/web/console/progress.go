@@ -1,0 +1,116 @@
+package console
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/engine/picture/format"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+// progressWait is how long the page of a running verification waits for the decision. Most take less, so that the
+// waiting page is rarely seen.
+const progressWait = 2 * time.Second
+
+func progressPath(session string) string { return "/console/sessions/" + session + "/progress" }
+
+func isCollecting(s *session.Session) bool {
+	return s.State == state.Created || s.State == state.Collecting
+}
+
+// showProgress shows the result of a verification, the pictures that it needs, or a page that reloads itself.
+func (v *requestContext) showProgress() error {
+	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session"))
+	if err == nil && s.State == state.Submitted {
+		s, err = v.Sessions.Wait(v.ctx(), v.who, s.Id, progressWait, session.UntilDecided)
+	}
+	if err != nil {
+		return err
+	}
+	if s.State == state.Submitted {
+		v.w.Header().Set("Refresh", "2") // needs no script
+	}
+	p := v.progressPage(s, &upload{})
+	return v.render(p.Status.Text, p)
+}
+
+func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progress {
+	p := &ui.Progress{Form: u.form(), ID: s.Id, Status: sessionStatus(s.State), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
+		MayUpload: v.mayOpen("retakePictures"), Expires: timeFromNs(s.ExpiresNs), Seen: evidenceRevision(s), Formats: format.Names()}
+	p.Text = map[string]string{
+		state.Submitted: "This usually takes a few seconds. The page reloads by itself, and you may leave it.",
+		state.Approved:  "The customer’s identity is verified.",
+		state.InReview:  "A reviewer must decide. The decision will appear here, and under Customers.",
+		state.Rejected:  "The customer’s identity was not verified.",
+		state.Expired:   "The pictures did not arrive in time. Start a new verification.",
+		state.Failed:    "The verification could not be completed. Start a new one, and tell your administrator if it fails again.",
+	}[s.State]
+	if session.IsStaff(v.who) {
+		p.Case = s.Case
+	}
+	if d := decisionView(s.Decision); d != nil && !p.Collecting && !p.Waiting {
+		if p.NotScreened = d.NotScreened; s.State == s.Decision.Outcome && s.State != state.Approved { // else reviewers have decided since
+			p.Reasons = d.Reasons
+		}
+	}
+	wanted, retakes := wantedSlots(s), session.Retakes(s.Session)
+	for _, slot := range evidenceSlots() {
+		if !slices.Contains(wanted, slot.slot) {
+			continue
+		}
+		f := slot.view(u, true)
+		if i := slices.IndexFunc(retakes, func(r session.Retake) bool { return r.Slot == slot.slot }); i >= 0 {
+			f.Retake, f.TriesLeft = toSentence(v.reasonText(retakes[i].Code)), retakes[i].TriesLeft
+		}
+		p.Files = append(p.Files, f)
+	}
+	return p
+}
+
+// wantedSlots returns the slots that must be filled before the session can be submitted.
+func wantedSlots(s *session.Session) []string {
+	if !isCollecting(s) {
+		return nil
+	}
+	all := slices.DeleteFunc(state.RequiredSlots(), func(slot string) bool { return hasEvidence(s.Session, slot) })
+	for _, r := range session.Retakes(s.Session) {
+		all = append(all, r.Slot)
+	}
+	return all
+}
+
+// evidenceRevision returns a value that changes whenever the session is submitted or gets a picture.
+func evidenceRevision(s *session.Session) string {
+	var tries uint32
+	for _, e := range s.Evidence {
+		tries += e.Tries
+	}
+	return fmt.Sprintf("%d.%d", s.Attempt, tries)
+}
+
+func (v *requestContext) retakePictures() error {
+	if _, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")); err != nil {
+		return err
+	}
+	u := v.receiveUpload([]string{"seen"}, slotNames())
+	defer u.release()
+	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")) // as it is after the upload
+	if err != nil {
+		return err
+	}
+	var files []session.File
+	if u.err() == nil && isCollecting(s) && u.text("seen") == evidenceRevision(s) { // a form that is sent twice must not use up two tries
+		files = v.checkFiles(u, wantedSlots(s))
+	}
+	if err = u.err(); err == nil {
+		err = v.Sessions.Complete(v.ctx(), v.who, s.Id, files)
+	}
+	if err != nil {
+		p := v.progressPage(s, u)
+		return &formError{p.Status.Text, p, err}
+	}
+	return v.redirect(progressPath(s.Id))
+}

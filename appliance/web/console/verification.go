@@ -1,0 +1,143 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/engine/picture/format"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+const (
+	newVerificationPath  = "/console/sessions/new"
+	newVerificationTitle = "New verification"
+)
+
+// evidenceSlot is a file that staff can upload.
+type evidenceSlot struct{ slot, label, icon, hint string }
+
+// evidenceSlots returns the files of the forms for a new verification and for a retake, in their order.
+func evidenceSlots() []evidenceSlot {
+	return []evidenceSlot{
+		{session.Front, "Document, front", "id", "The whole page or side with the photo. A scan may have both sides."},
+		{session.Back, "Document, back", "id", "For an identity card or a residence permit."},
+		{session.Selfie, "Selfie", "camera", "The customer alone, with the whole head and some space around it."},
+	}
+}
+
+func slotNames() (all []string) {
+	for _, s := range evidenceSlots() {
+		all = append(all, s.slot)
+	}
+	return all
+}
+
+func (s evidenceSlot) view(u *upload, required bool) ui.FileField {
+	return ui.FileField{FormValue: u.file(s.slot), Label: s.label, Icon: s.icon, Hint: s.hint, Required: required}
+}
+
+// consentChannels returns the ways in which consent is given, with the API's values.
+func consentChannels(chosen string) []ui.Option {
+	return selectOption(chosen, ui.Option{Value: "branch", Text: "In the branch"}, ui.Option{Value: "paper", Text: "On paper"},
+		ui.Option{Value: "phone", Text: "By phone"}, ui.Option{Value: "web", Text: "On the website"}, ui.Option{Value: "app", Text: "In the app"})
+}
+
+func newVerificationPage(u *upload) *ui.NewVerification {
+	p := &ui.NewVerification{Form: u.form(), Formats: format.Names(), Reference: u.value("reference"), ExpectedName: u.value("expected.name"),
+		ExpectedBirth: u.value("expected.birth_date"), Consent: u.value("consent"), Version: u.value("consent.text_version"),
+		Channel: u.value("consent.channel"), Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"),
+		Day: u.value("consent.given_at")}
+	for _, s := range evidenceSlots() {
+		p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(), s.slot)))
+	}
+	return p
+}
+
+func (v *requestContext) showNewVerification() error {
+	return v.render(newVerificationTitle, newVerificationPage(&upload{}))
+}
+
+// startVerification checks the whole form before it creates the session.
+func (v *requestContext) startVerification() error {
+	u := v.receiveUpload([]string{"reference", "expected.name", "expected.birth_date", "consent", "consent.text_version", "consent.channel",
+		"consent.when", "consent.given_at"}, slotNames())
+	defer u.release()
+	started, err := v.startFrom(u)
+	if err != nil {
+		return &formError{newVerificationTitle, newVerificationPage(u), err}
+	}
+	return v.redirect(progressPath(started))
+}
+
+func (v *requestContext) startFrom(u *upload) (string, error) {
+	if err := u.err(); err != nil { // the form was not read to its end
+		return "", err
+	}
+	r, files := v.sessionRequest(u), v.checkFiles(u, state.RequiredSlots())
+	if err := u.err(); err != nil {
+		return "", err
+	}
+	idem, err := v.uploadKey(u)
+	if err != nil {
+		return "", err
+	}
+	return v.Sessions.Start(v.ctx(), v.who, r, files, idem)
+}
+
+// sessionRequest returns the session that the form asks for, and notes its mistakes in u.
+func (v *requestContext) sessionRequest(u *upload) session.Request {
+	optional := func(name string) *string {
+		if text := u.text(name); text != "" {
+			return &text
+		}
+		return nil
+	}
+	in := api.SessionRequest{Kind: "identity", SubjectRef: optional("reference")}
+	if name, birth := optional("expected.name"), optional("expected.birth_date"); name != nil || birth != nil {
+		in.Expected = &api.ExpectedIdentity{Name: name, BirthDate: birth}
+	}
+	in.Consent.TextVersion, in.Consent.Channel, in.Consent.GivenAt = u.text("consent.text_version"), api.ConsentChannel(u.text("consent.channel")), v.Now()
+	u.require(u.text("consent") == "given", "consent", "A verification needs the customer’s consent.")
+	u.require(in.Consent.Channel.Valid(), "consent.channel", "Choose how the consent was given.")
+	switch u.text("consent.when") {
+	case "now":
+		u.require(u.text("consent.given_at") == "", "consent.given_at", "Clear this day, or choose “Earlier”.")
+	case "earlier":
+		day, err := parseDay("consent.given_at", u.text("consent.given_at"))
+		u.require(err == nil && !day.IsZero(), "consent.given_at", "Enter the day on which the consent was given.")
+		in.Consent.GivenAt = day
+	default:
+		u.require(false, "consent.when", "Choose when the consent was given.")
+	}
+	r, err := v.ParseSession(in, v.Now())
+	if p := (*problem.Problem)(nil); errors.As(err, &p) {
+		field := map[string]string{"subject_ref": "reference"}[p.Field]
+		u.require(false, cmp.Or(field, p.Field), cmp.Or(map[string]string{ // the API's messages name its JSON fields
+			"subject_ref":          "A reference has at most 256 characters.",
+			"consent.text_version": "Enter the version of the consent text: up to 64 letters, digits, dots, hyphens or underscores.",
+			"consent.given_at":     "This day is in the future (in UTC), or before the year 2000.",
+		}[p.Field], toSentence(p.Detail)))
+	} else {
+		u.blame("", err)
+	}
+	r.Retakes = true
+	return r
+}
+
+// checkFiles returns the form's files, and notes in u which are missing or unusable.
+func (v *requestContext) checkFiles(u *upload, required []string) (all []session.File) {
+	for _, slot := range slotNames() {
+		data, chosen := u.parts[slot]
+		u.require(chosen || !slices.Contains(required, slot), slot, "Choose a file.")
+		if chosen {
+			all = append(all, session.File{Slot: slot, Data: data})
+			u.blame(slot, v.Sessions.CheckFile(v.ctx(), v.who, all[len(all)-1]))
+		}
+	}
+	return all
+}

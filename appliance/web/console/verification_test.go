@@ -1,0 +1,232 @@
+package console_test
+
+import (
+	"encoding/csv"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+)
+
+const newVerification = "/console/sessions/new"
+
+func uploadForm(t testing.TB, fields map[string]string) *appliancetest.Body {
+	var parts []appliancetest.Part
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		parts = append(parts, appliancetest.Part{Name: name, Bytes: []byte(fields[name])})
+	}
+	return appliancetest.Form(t, parts...)
+}
+
+// verificationForm returns a complete form with the given pictures, and then changed by the names and values in more.
+func verificationForm(t testing.TB, document, selfie []byte, more ...string) *appliancetest.Body {
+	fields := map[string]string{"key": t.Name(), "reference": "=K-1 <b>", "consent": "given", "consent.text_version": "2026-03",
+		"consent.channel": "paper", "consent.when": "earlier", "consent.given_at": "2025-03-02", "document_front": string(document), "selfie": string(selfie)}
+	for pair := range slices.Chunk(more, 2) {
+		fields[pair[0]] = pair[1]
+	}
+	return uploadForm(t, fields)
+}
+
+// choose puts a file into a file field.
+func (b *tab) choose(field string, data []byte) {
+	b.t.Helper()
+	path := filepath.Join(b.t.TempDir(), "picture.jpg")
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+	b.do(chromedp.SetUploadFiles(chromedp.CSS("[name="+field+"]"), []string{path}))
+}
+
+// reach waits for a page, and checks that it is accessible.
+func (b *tab) reach(page, condition string) {
+	b.t.Helper()
+	b.until(condition)
+	b.shot(page)
+	b.accessible(page, looks()[0], looks()[3])
+}
+
+// A refused form names every mistake beside its field, keeps the text, and creates no session.
+func TestUploadMistakes(t *testing.T) {
+	n := shared.Node(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	p := employ(t, n, home, "Otto", access.Operator)
+	if page := p.get(t, newVerification).want(t, 200).page; strings.Contains(page, " checked") || strings.Contains(page, " selected") {
+		t.Error("a part of the consent is preselected")
+	}
+	for _, c := range []struct{ change, marked []string }{
+		{[]string{"document_front", "a letter", "document_back", string(e.Document[:300]), "selfie", ""}, []string{"document_front", "document_back", "selfie"}},
+		{[]string{"consent", "", "consent.channel", "", "consent.when", ""}, []string{"consent", "consent.channel", "consent.when"}},
+		{[]string{"consent.given_at", "2200-01-01"}, []string{"consent.given_at"}},
+		{[]string{"consent.when", "now"}, []string{"consent.given_at"}},
+		{[]string{"consent.text_version", "March 2026"}, []string{"consent.text_version"}},
+		{[]string{"expected.birth_date", "yesterday"}, []string{"expected.birth_date"}},
+	} {
+		a := p.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie, c.change...)).want(t, 400).has(t, `value="=K-1 &lt;b&gt;"`)
+		for _, field := range c.marked {
+			a.has(t, `id="error-`+field+`"`)
+		}
+		if got := strings.Count(a.page, `class="error"`); got != len(c.marked) {
+			t.Errorf("%d fields are marked, want %v", got, c.marked)
+		}
+	}
+	p.get(t, "/console/sessions").want(t, 200).has(t, "No verifications to show")
+}
+
+// dailyTasks uploads a verification with a retake, blocks its face, ends the relationship and exports the list.
+func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
+	good, blurred := appliancetest.Outcome(t, "approved"), appliancetest.Outcome(t, "document.blurred")
+	start := func() string {
+		return p.upload(t, "POST", newVerification, verificationForm(t, blurred, good)).want(t, 303).header.Get("Location")
+	}
+	at := start()
+	session := find(t, at, `(ses_\w+)`)
+	settled := func() *appliancetest.Response {
+		return home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session+"?wait=30s", nil).Want(t, 200)
+	}
+	settled()
+	if again := start(); again != at {
+		t.Errorf("sent twice, the form leads to %s and %s", at, again)
+	}
+	seen := field(t, p.get(t, at).want(t, 200).has(t, "Tries left: 2").page, at, "seen")
+	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": "a letter"})).want(t, 400).has(t, "error-document_front")
+	for range 2 {
+		p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": string(blurred)})).want(t, 303)
+		settled()
+	}
+	seen = field(t, p.get(t, at).want(t, 200).has(t, "Tries left: 1").page, at, "seen")
+	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "document_front": string(good)})).want(t, 303)
+	customer := settled().Text(t, "subject")
+	p.get(t, at).want(t, 200).has(t, "<h2>Approved</h2>")
+
+	const add = "/console/blocklist/new"
+	for _, bad := range []map[string]string{{"reason": "x"}, {"reason": "x", "from": nothing()["subject"]}, {"from": session}, {"reason": "x", "face": "a letter"}} {
+		bad["key"] = "k"
+		p.upload(t, "POST", add, uploadForm(t, bad)).want(t, 400).has(t, `class="error"`)
+	}
+	for range 2 {
+		p.upload(t, "POST", add, uploadForm(t, map[string]string{"key": "k", "from": session, "reason": "forged <b>"})).want(t, 303)
+	}
+	page := p.get(t, "/console/blocklist").want(t, 200).has(t, "=K-1 &lt;b&gt;", "by <bdi>"+p.name).page
+	if got := strings.Count(page, "forged &lt;b&gt;"); got != 1 {
+		t.Errorf("the form was sent twice, and there are %d entries", got)
+	}
+	remove := find(t, page, `(/console/blocklist/\w+/remove)`)
+	p.get(t, remove).want(t, 200).has(t, "forged &lt;b&gt;")
+	p.post(t, remove, nil).want(t, 400)
+	p.post(t, remove, url.Values{"reason": {"error"}}).want(t, 303)
+	p.get(t, "/console/blocklist").want(t, 200).has(t, "No blocked faces")
+
+	relationship := "/console/customers/" + customer + "/relationship"
+	p.get(t, relationship).want(t, 200).has(t, "Not reported")
+	p.post(t, relationship, url.Values{"state": {"ended"}, "since": {"2025-04-01"}}).want(t, 400).has(t, `value="2025-04-01"`)
+	to := p.post(t, relationship, url.Values{"state": {"ended"}, "since": {"2025-04-01"}, "confirm": {"yes"}}).want(t, 303).header.Get("Location")
+	p.get(t, to).want(t, 200).has(t, "Relationship ended on 1 Apr 2025")
+	p.get(t, "/console/retention?until=2100-01-01").want(t, 200)
+
+	const export = "/console/sessions/export"
+	p.post(t, export, nil).want(t, 400)
+	p.post(t, export, url.Values{"purpose": {"audit"}, "after": {"2026-02-01"}, "before": {"2026-01-01"}}).want(t, 400)
+	r := csv.NewReader(strings.NewReader(p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"approved"}, "separator": {"semicolon"}}).want(t, 200).page))
+	r.Comma = ';'
+	rows, err := r.ReadAll()
+	if err != nil || len(rows) != 2 || rows[1][0] != session || rows[1][2] != "'=K-1 <b>" || rows[1][10] != "2025-03-02T00:00:00Z" || rows[1][11] != "paper" {
+		t.Errorf("the approved sessions are %q: %v", rows, err)
+	}
+	p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"erased"}}).want(t, 200).has(t, ",erased\r\n")
+	p.get(t, "/console/audit/trust").want(t, 200).has(t, string(home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body))
+	p.get(t, "/console/audit/checkpoint").want(t, 200).has(t, "\n— ")
+}
+
+func TestFilterByMetadata(t *testing.T) {
+	n := shared.Node(t)
+	home := n.TestTenant(t, "specimens")
+	create := func(product string) string {
+		return home.Key(t, access.Operator).Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","metadata":{"product":"`+product+
+			`"},"consent":{"text_version":"1","channel":"web","given_at":"2025-01-01T00:00:00Z"}}`)).Want(t, 201).Text(t, "id")
+	}
+	savings, loan := create("savings"), create("loan")
+	p := employ(t, n, home, "Clara", access.Compliance)
+	for _, a := range []*answer{p.get(t, "/console/sessions?metadata=Product:+savings"),
+		p.post(t, "/console/sessions/export", url.Values{"purpose": {"audit"}, "metadata": {"product:savings"}})} {
+		if strings.Contains(a.want(t, 200).has(t, savings).page, loan) {
+			t.Errorf("the filter lets another product through: %s", a.page)
+		}
+	}
+	p.get(t, "/console/sessions?metadata=savings").want(t, 400)
+}
+
+// Staff verify a customer with a retake, and block and unblock faces, in a browser.
+func TestUploadAndBlock(t *testing.T) {
+	n := shared.Node(t)
+	e := appliancetest.Evidence(t)
+	p := employ(t, n, n.Tenant(t), "Clara Meyer", access.Operator, access.Compliance)
+	n.Clock.Stop(t) // the sign-in must stay recent, however slow the browser is
+	b := open(t, n, p)
+	b.goTo("/console/sessions")
+	b.click(`.page-head a[href$="/new"]`)
+	b.reach("new verification", `document.getElementById("verification")`)
+	b.do(sendKeys("[name=reference]", "K-2041"), sendKeys(`[name="consent.text_version"]`, "2026-03"))
+	for _, choice := range []string{"branch", "now", "given"} {
+		b.click("[value=" + choice + "]")
+	}
+	b.choose("document_front", e.Document)
+	b.choose("document_back", nil)
+	b.choose("selfie", []byte("a letter"))
+	b.forgive("400")
+	b.click("#verification button")
+	b.reach("bad files", `document.getElementById("error-selfie") && document.getElementById("error-document_back")`)
+	b.choose("document_front", e.Document)
+	b.choose("selfie", e.Document)
+	b.click("#verification button")
+	b.reach("retake", `document.getElementById("retake")`)
+	b.choose("selfie", e.Selfie)
+	b.click("#retake button")
+	b.reach("result", `document.querySelector("#result h2")?.textContent === "Approved"`)
+
+	b.click("#result a")
+	b.until(`document.querySelector("a[href*='blocklist/new']")`)
+	b.click("a[href*='blocklist/new']")
+	b.until(`document.querySelector("#blocking .alert")?.textContent.includes("K-2041")`)
+	b.do(sendKeys("[name=reason]", "Opened accounts for other people"))
+	b.click("#blocking button")
+	b.until(`document.querySelector("#blocked tbody")`)
+	b.click(".page-head .primary")
+	b.reach("block a picture", `document.querySelector("[name=face]")`)
+	b.do(sendKeys("[name=reason]", "Police notice 17/26"))
+	b.choose("face", e.Stranger)
+	b.click("#blocking button")
+	b.reach("blocklist", `document.querySelectorAll("#blocked tbody tr").length === 2`)
+	b.click("#blocked a[href$=remove]")
+	b.reach("unblock", `document.getElementById("unblocking")`)
+	ask[string](b, `document.querySelector("[name=reason]").value = "error"`)
+	b.click("#unblocking button")
+	b.until(`document.querySelectorAll("#blocked tbody tr").length === 1`)
+
+	b.goTo("/console/sessions")
+	b.reach("customers", `document.querySelector(".page-head a[href*=export]")`)
+	b.click(".page-head a[href*=export]")
+	b.reach("export", `document.getElementById("export")`)
+	customer := find(t, p.post(t, "/console/find", url.Values{"text": {"K-2041"}}).want(t, 200).page, `(/console/customers/sub_\w+)`)
+	b.goTo(customer + "/relationship")
+	b.click("[value=ended]")
+	b.reach("relationship", `document.getElementById("relationship")`)
+	b.click("[name=confirm]")
+	b.click("#relationship button")
+	b.until(`document.body.innerText.includes("Relationship ended on")`)
+	p.get(t, "/console/retention?until=2100-01-01").want(t, 200)
+
+	n.Clock.Advance(12 * codeTime) // long enough to need step-up authentication
+	if strings.Contains(p.get(t, "/console/blocklist").want(t, 200).has(t, "Show reasons").page, "Police") {
+		t.Error("a reason is shown without recent authentication")
+	}
+	p.get(t, "/console/blocklist?reasons=yes").want(t, 403)
+}
