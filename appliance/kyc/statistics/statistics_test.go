@@ -80,7 +80,10 @@ func TestDaysOnWhichTheClockChanges(t *testing.T) {
 	for _, day := range []struct {
 		zone, date string
 		hours      int
-	}{{"Europe/Berlin", "2026-03-29", 23}, {"Europe/Berlin", "2026-10-25", 25}, {"America/Santiago", "2024-09-08", 23}, {"America/Santiago", "2024-09-07", 24}} {
+	}{
+		{"Europe/Berlin", "2026-03-29", 23}, {"Europe/Berlin", "2026-10-25", 25},
+		{"America/Santiago", "2024-09-08", 23}, {"America/Santiago", "2024-09-07", 24},
+	} {
 		r := report(t, c, access.Compliance, statistics.Query{From: day.date, To: day.date, Zone: day.zone})
 		if len(r.Series) != day.hours || r.Current.Start.Format(time.DateOnly) != day.date {
 			t.Errorf("%v: %d hours from %v", day, len(r.Series), r.Current.Start)
@@ -92,7 +95,8 @@ func TestBadQueriesNameTheirField(t *testing.T) {
 	c := kyctest.New(t)
 	for q, field := range map[statistics.Query]string{
 		{From: "20.11.2026"}: "from", {To: "2026-02-30"}: "to", {From: "2026-11-21"}: "from", {From: "2001-01-01"}: "from", {To: "9999-01-01"}: "to",
-		{Zone: "Mars"}: "zone", {Zone: "Local"}: "zone", {Bucket: "year"}: "bucket", {From: "2024-01-01", Bucket: "hour"}: "bucket", {Branch: "Atlantis"}: "branch",
+		{Zone: "Mars"}: "zone", {Zone: "Local"}: "zone", {Bucket: "year"}: "bucket", {From: "2024-01-01", Bucket: "hour"}: "bucket",
+		{Branch: "Atlantis"}: "branch",
 	} {
 		_, err := statistics.New(c.Store).Report(t.Context(), kyctest.Caller(kyctest.Bank, "reader"), q)
 		if p, ok := errors.AsType[*problem.Problem](err); !ok || p.Kind != problem.BadValue || p.Field != field {
@@ -222,7 +226,8 @@ func TestCSVKeepsLabelsAsText(t *testing.T) {
 		t.Fatal(err)
 	}
 	branch := rows[slices.IndexFunc(rows, func(row []string) bool { return row[0] == "branch" })]
-	for column, want := range map[string]string{"branch": `'=SUM(1,"2")`, "verifications": "1", "rejection_rate": "1", "deadline_rate": "", "compute_seconds": "2"} {
+	cells := map[string]string{"branch": `'=SUM(1,"2")`, "verifications": "1", "rejection_rate": "1", "deadline_rate": "", "compute_seconds": "2"}
+	for column, want := range cells {
 		if got := branch[slices.Index(rows[0], column)]; got != want {
 			t.Errorf("%s is %q, want %q", column, got, want)
 		}

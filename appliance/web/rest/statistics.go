@@ -38,7 +38,8 @@ func (s *Server) GetStatistics(w http.ResponseWriter, r *http.Request, p api.Get
 func statisticsResponse(r *statistics.Report) api.Statistics {
 	q := r.Query
 	out := api.Statistics{From: q.From, To: q.To, Zone: q.Zone, Branch: ptrOrNil(q.Branch), Bucket: api.StatisticsBucket(q.Bucket),
-		Notice: ptrOrNil(r.Notice), Restricted: r.Restricted, Current: periodResponse(r.Current, r.Restricted), Previous: periodResponse(r.Previous, r.Restricted),
+		Notice: ptrOrNil(r.Notice), Restricted: r.Restricted,
+		Current: periodResponse(r.Current, r.Restricted), Previous: periodResponse(r.Previous, r.Restricted),
 		Branches: []api.StatisticsBranch{}, BranchNames: append([]string{}, r.BranchNames...), StoredBytes: int64(r.StoredBytes)}
 	if !r.Since.IsZero() {
 		out.Since = &r.Since

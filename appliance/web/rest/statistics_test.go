@@ -20,7 +20,7 @@ func TestStatisticsOfARealVerification(t *testing.T) {
 		t.Errorf("the label is %q", got)
 	}
 	p := appliancetest.Evidence(t)
-	operator.Do(t, "POST", "/v1/verifications?wait=60s", appliancetest.VerificationFormOf(t, "customer 1", p.Document, p.Selfie)).Want(t, 200)
+	operator.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 1", p.Document, p.Selfie)).Want(t, 200)
 
 	const path = "/v1/reports/statistics"
 	var full, restricted api.Statistics

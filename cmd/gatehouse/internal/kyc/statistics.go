@@ -96,7 +96,8 @@ func describeStatistics(s *api.Statistics) string {
 	}
 	for _, b := range s.Branches {
 		t := b.Totals
-		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", cli.OneLine(b.Name), t.Verifications, formatRate(t.ApprovalRate), formatRate(t.ReviewRate), formatRate(t.DeadlineRate))
+		fmt.Fprintf(w, "%s\t%d\t%s\t%s\t%s\n", cli.OneLine(b.Name), t.Verifications,
+			formatRate(t.ApprovalRate), formatRate(t.ReviewRate), formatRate(t.DeadlineRate))
 	}
 	w.Flush()
 	return out.String()
