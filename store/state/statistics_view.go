@@ -20,7 +20,7 @@ const RecentSpan = 3 * time.Hour
 
 // statisticsKey returns the key of the row whose interval, of the given length, contains the time ns.
 func statisticsKey(tenant, branch string, length time.Duration, ns int64) []byte {
-	return key(tenant, branch, uint64Key(uint64(length/time.Minute))[6:]+uint64Key(uint64(max(0, ns)/int64(length)))[4:])
+	return key(tenant, branch, uint64Key(uint64(length / time.Minute))[6:]+uint64Key(uint64(max(0, ns) / int64(length)))[4:])
 }
 
 // recentMinute returns the key, the stamp and the counters of the minute that contains the time ns. The
