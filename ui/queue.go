@@ -14,6 +14,11 @@ type Queue struct {
 	From, To, Matches         int    // which of the matching cases these are
 	Previous, Next            string // links, if any
 
+	Text        string // that was searched for; such a page does not refresh itself
+	Indexing    bool   // the search may have missed customers
+	Decided     bool   // the cases are the latest decided ones
+	NotUpgraded bool   // decided cases cannot be listed yet
+
 	Rescreening string // the stage of an unfinished full rescreening
 }
 
@@ -21,7 +26,7 @@ type Queue struct {
 type QueueTab struct {
 	Name, Path, Tone string
 	Count            int
-	Here             bool
+	Here, Uncounted  bool
 }
 
 // QueueFilter is a control that narrows or orders the queue.
@@ -36,12 +41,14 @@ type QueuedCase struct {
 	Priority            int // 1 is the most urgent
 	Compliance          bool
 	Reasons             []Badge
-	Source              string // who started the verification
+	Source              string // the branch, or else who started the verification
 	Due                 time.Duration
 	Left                int // percent of the time allowed
 	Late                bool
-	Owner               string // who has claimed it, or else its assignee
+	Owner               string // who has decided or claimed it, or else its assignee
 	Claimed             bool
+	Outcome             Badge // of a decided case
+	DecidedAt           time.Time
 }
 
 // Badge is a short label. Tone and Icon name a class of the style sheet and a symbol.

@@ -36,6 +36,7 @@ func (a *applier) concludeCase(c *command.Case, outcome string) error {
 func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string) error {
 	a.countDecision(s, c, outcome)
 	c.State = CaseDecided
+	a.rememberDecision(c)
 	a.cancelSimulatedReview(s)
 	outcome = concludedState(s, outcome)
 	s.State, s.Outcome, s.FinishedNs = outcome, outcome, a.ProposedAtNs

@@ -108,7 +108,8 @@ func (h *restoreMerger) reportCluster() error {
 func (h *restoreMerger) reportMeta(k []byte) error {
 	name, _, _ := strings.Cut(string(k), "\x00")
 	switch name {
-	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone", metaProbed, metaOutage: // internal bookkeeping
+	case string(metaTime), string(metaTicks), string(metaErasureBackfill), "parked", "fault", "removals_gone",
+		metaProbed, metaOutage, metaDecided: // internal bookkeeping
 	case string(metaStatisticsSince): // reported with the version
 	case string(metaRing), string(metaRotate), string(metaRenewal), string(metaFinal), string(metaAuthority):
 		h.reportKeys()

@@ -7,10 +7,11 @@ const lost = "No node answers. What you see may have changed since.";
  * Loads a page beside this one. The browser parses it, with its scripts off: no text is ever
  * made into HTML here, so that the policy can forbid it.
  */
-function load(url: string, form?: URLSearchParams): Promise<XMLHttpRequest> {
+function load(url: string, form?: URLSearchParams, refresh = false): Promise<XMLHttpRequest> {
   return new Promise((done, fail) => {
     const x = new XMLHttpRequest();
     x.open(form ? "POST" : "GET", url);
+    if (refresh) x.setRequestHeader("Gatehouse-Refresh", "1"); // names that are still shown are not audited again
     x.responseType = "document";
     x.timeout = 40_000; // the node itself gives up after 30 seconds
     x.onload = () => (x.status !== 401 && x.response?.getElementById("main") ? done(x) : fail(x));
@@ -55,6 +56,8 @@ for (const act of ["keydown", "pointerdown"]) addEventListener(act, () => (touch
 
 /** Who has left must be signed out in the end: a page is kept fresh for these minutes. */
 const attended = 5 * 60_000;
+/** A refresh would close these controls, or lose what was typed. */
+const inUse = "select:focus, [type=search]:is(:focus, :not(:placeholder-shown))";
 let looked = performance.now();
 
 /** A case that somebody works on stays theirs: it is claimed again in its last minute. */
@@ -77,12 +80,12 @@ setInterval(async () => {
 
 setInterval(async () => {
   const live = document.getElementById("live"), now = performance.now();
-  if (!live || live.querySelector("select:focus") || document.hidden || now - touched > attended || now - looked < 1000 * Number(live.dataset.every)) return;
+  if (!live || live.querySelector(inUse) || document.hidden || now - touched > attended || now - looked < 1000 * Number(live.dataset.every)) return;
   looked = now;
   const buttons = document.querySelectorAll<HTMLButtonElement>("main button");
   try {
-    const x = await load(location.href);
-    if (!live.isConnected) return;
+    const x = await load(location.href, undefined, true);
+    if (!live.isConnected || live.querySelector(inUse)) return;
     const fresh = x.response.getElementById("live");
     if (!fresh) return location.reload(); // another page by now
     const at = document.activeElement?.id;

@@ -80,6 +80,22 @@ func (d *Directory) indexOf(tenant string) *tenantIndex {
 
 // Search returns up to limit customers who match every word of text, as of the latest write on any node.
 func (d *Directory) Search(ctx context.Context, tenant, text string, limit int) (Result, error) {
+	return d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) { return x.search(q, limit) })
+}
+
+// SearchAmong returns all of the given subjects that match text, in no order.
+func (d *Directory) SearchAmong(ctx context.Context, tenant, text string, subjects []string) (Result, error) {
+	among := make(map[string]bool, len(subjects))
+	for _, s := range subjects {
+		among[s] = true
+	}
+	return d.search(ctx, tenant, text, func(x *index, q query) ([]string, int) {
+		found := x.searchAmong(q, among)
+		return found, len(found)
+	})
+}
+
+func (d *Directory) search(ctx context.Context, tenant, text string, find func(*index, query) ([]string, int)) (Result, error) {
 	readings, err := parseQuery(text)
 	if err != nil {
 		return Result{}, err
@@ -98,7 +114,7 @@ func (d *Directory) Search(ctx context.Context, tenant, text string, limit int) 
 	}
 	r := Result{Building: !current, Indexed: t.index.size, Unreadable: len(t.unreadable)}
 	for _, q := range readings {
-		if r.Subjects, r.Total = t.index.search(q, limit); r.Total > 0 {
+		if r.Subjects, r.Total = find(&t.index, q); r.Total > 0 {
 			break
 		}
 	}

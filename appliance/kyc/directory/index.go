@@ -60,6 +60,20 @@ func compareHits(a, b hit) int {
 	return cmp.Or(cmp.Compare(a.partial, b.partial), bytes.Compare(b.subject, a.subject))
 }
 
+// searchAmong returns those of the given subjects that match q.
+func (x *index) searchAmong(q query, among map[string]bool) (subjects []string) {
+	for i := range x.shards {
+		for line := range bytes.Lines(x.shards[i]) {
+			if end := bytes.IndexByte(line, ' '); among[string(line[:end])] {
+				if _, ok := q.match(line[end:]); ok {
+					subjects = append(subjects, string(line[:end]))
+				}
+			}
+		}
+	}
+	return subjects
+}
+
 // search returns the best subjects that match q, and the number of all that do.
 func (x *index) search(q query, limit int) (subjects []string, total int) {
 	var best []hit

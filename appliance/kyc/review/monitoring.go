@@ -16,7 +16,7 @@ func (s *Service) annotate(cases ...*Case) error {
 		if err != nil {
 			return err
 		}
-		c.Monitoring, c.CreatedBy = state.IsMonitoring(row), row.CreatedBy
+		c.Monitoring, c.CreatedBy, c.Branch = state.IsMonitoring(row), row.CreatedBy, branchOf(row)
 	}
 	return s.markUnscreened(cases...)
 }

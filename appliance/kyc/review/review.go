@@ -53,6 +53,7 @@ type Case struct {
 	Entered   []records.EnteredIdentity
 	Before    []*records.Decision
 	CreatedBy string // who started the session
+	Branch    string // under which the session is counted
 	// Remarks holds the notes without a decision. Only Get sets it.
 	Remarks []Comment
 	// Followers holds the customer's other sessions that the case decides. Only Get sets it.
@@ -250,6 +251,9 @@ func (s *Service) CaseOf(c access.Caller, of string) (*Case, error) {
 			return nil, err
 		}
 		out.Notes[i] = string(b)
+	}
+	if out.Voted && out.Voter != c.Client { // the first voter's notes would give the vote away
+		row.Comments = slices.DeleteFunc(row.Comments, func(note *command.Step) bool { return note.By.GetId() == out.Voter })
 	}
 	if out.Remarks, err = openComments(u, row); err != nil {
 		return nil, err

@@ -76,7 +76,12 @@ func TestFirstVoteIsSecretUntilTheSecond(t *testing.T) {
 	first := approval
 	first.Note = "the ears match"
 	ok(s.Claim(ctx, anna, id, nil))
+	ok(s.AddNote(ctx, ben, id, "the branch has called", nil))
+	ok(s.AddNote(ctx, anna, id, "I see no reason to doubt", nil))
 	ok(s.Decide(ctx, anna, id, first, nil))
+	if own, others := ok(s.Get(ctx, anna, id)).Remarks, ok(s.Get(ctx, ben, id)).Remarks; len(own) != 2 || len(others) != 1 || others[0].By != ben.Client {
+		t.Errorf("the voter sees the notes %v, and the second person %v", own, others)
+	}
 
 	seen := ok(s.Get(ctx, ben, id))
 	if !seen.Voted || len(state.Votes(seen.Case)) > 0 || slices.Contains(seen.Notes, first.Note) || c.Session(session).State != state.InReview {
@@ -88,7 +93,7 @@ func TestFirstVoteIsSecretUntilTheSecond(t *testing.T) {
 	ok(s.Claim(ctx, ben, id, nil))
 	ok(s.Decide(ctx, ben, id, approval, nil))
 	seen = ok(s.Get(ctx, ben, id))
-	if len(state.Votes(seen.Case)) != 2 || !slices.Contains(seen.Notes, first.Note) || c.Session(session).State != state.Approved {
+	if len(state.Votes(seen.Case)) != 2 || len(seen.Remarks) != 2 || !slices.Contains(seen.Notes, first.Note) || c.Session(session).State != state.Approved {
 		t.Errorf("after two votes: %+v", seen)
 	}
 }

@@ -8,13 +8,14 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
 // scanBatch is how many rows a scan decodes at a time.
 const scanBatch = 500
 
-// View is a part of the open cases that reviewers often want to see.
+// View is a part of the cases that reviewers often want to see.
 type View string
 
 // The views. A case can be in several.
@@ -23,7 +24,8 @@ const (
 	Mine       View = "mine" // claimed by the caller, or assigned to them
 	Unassigned View = "unassigned"
 	Overdue    View = "overdue"
-	SecondVote View = "second" // waits for a second person
+	SecondVote View = "second"  // waits for a second person
+	Decided    View = "decided" // the latest state.MaxDecided, which are in no other view
 )
 
 // Orders of a worklist other than by urgency.
@@ -32,36 +34,53 @@ const (
 	ByAge      = "oldest"
 )
 
-// Filter selects and orders open cases. An empty field selects all.
+// Filter selects and orders cases. An empty field selects all.
 type Filter struct {
 	View          View
 	Queue         string
 	Reason        string // as ShortReason returns it
 	Owner         string
+	Branch        string
 	Priority      int
 	Order         string
 	Offset, Limit int
+	// Search returns those of the subjects that are wanted.
+	Search func(subjects []string) ([]string, error)
 }
 
-// Worklist is a page of the open cases that match a Filter.
+// Worklist is a page of the cases that match a Filter.
 type Worklist struct {
 	Cases   []*Case
 	Offset  int // of the first case; less than asked for if the list has shrunk
 	Matches int
-	// These describe all open cases in the caller's queues, whatever the filter.
-	Counts          map[View]int
-	Reasons, Owners []string
+	// Counts has the open cases in the caller's queues, whatever the filter.
+	Counts map[View]int
+	// These are the values by which the cases can be filtered.
+	Reasons, Owners, Branches []string
 }
 
-// Owner returns who has claimed the case, or else to whom it is assigned, or "".
-func (c *Case) Owner() string { return cmp.Or(c.Holder.GetId(), c.Assignee) }
+// Owner returns who has decided the case, has claimed it, or else to whom it is assigned, or "".
+func (c *Case) Owner() string {
+	return cmp.Or(c.DecidingVote().GetBy().GetId(), c.Holder.GetId(), c.Assignee)
+}
+
+// DecidingVote returns the last vote of a decided case, or nil.
+func (c *Case) DecidingVote() *command.Step {
+	if votes := state.Votes(c.Case); c.State == state.CaseDecided && len(votes) > 0 {
+		return votes[len(votes)-1]
+	}
+	return nil
+}
+
+// branchOf returns the branch of a session. Those of earlier releases have none.
+func branchOf(row *command.Session) string { return cmp.Or(row.Branch, state.BranchNone) }
 
 // AwaitsSecond reports whether one of two people has voted on an open case.
 func (c *Case) AwaitsSecond() bool {
 	return c.State == state.CaseOpen && (c.Voted || c.Accepting() != nil)
 }
 
-// Worklist filters, counts and sorts the open cases in the caller's queues. Unlike Queue, it reads all of them.
+// Worklist filters, counts and sorts the cases in the caller's queues. Unlike Queue, it reads all open ones.
 func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Worklist, error) {
 	queues, err := allowedQueues(c, "")
 	if err != nil {
@@ -70,7 +89,8 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 	if _, err := allowedQueues(c, f.Queue); err != nil {
 		return nil, err
 	}
-	if !slices.Contains([]View{AllOpen, Mine, Unassigned, Overdue, SecondVote}, f.View) || !slices.Contains([]string{"", ByDeadline, ByAge}, f.Order) {
+	if !slices.Contains([]View{AllOpen, Mine, Unassigned, Overdue, SecondVote, Decided}, f.View) ||
+		!slices.Contains([]string{"", ByDeadline, ByAge}, f.Order) {
 		return nil, problem.New(problem.BadValue, "there is no such view or order of the queue").WithAdvice("open the queue from the menu")
 	}
 	if err := s.store.Cluster.Read(ctx); err != nil {
@@ -93,28 +113,86 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 				more = len(rows) == scanBatch
 			}
 		}
-		return nil
+		if f.View == Decided {
+			if err := w.addDecided(v, c, queues, &f); err != nil {
+				return err
+			}
+		}
+		w.Branches = v.CountedBranches(c.Tenant)
+		return w.keepBranch(v, f.Branch)
 	})
+	if err == nil && f.Search != nil {
+		err = w.keepFound(f.Search)
+	}
 	if err != nil {
 		return nil, err
 	}
 	slices.Sort(w.Reasons)
-	slices.SortFunc(w.Cases, f.compare)
+	if f.View != Decided {
+		slices.SortFunc(w.Cases, f.compare)
+	}
 	w.Matches = len(w.Cases)
 	w.Offset = max(0, min(f.Offset, (w.Matches-1)/f.Limit*f.Limit))
 	w.Cases = w.Cases[w.Offset:min(w.Matches, w.Offset+f.Limit)]
 	return w, s.annotate(w.Cases...)
 }
 
-// add counts a case, and keeps it if it matches f.
+// add counts an open case, and keeps it if it matches f.
 func (w *Worklist) add(c *Case, caller string, f *Filter) {
-	owner, reasons := c.Owner(), ShortReasons(c.Reasons)
+	owner := c.Owner()
 	in := map[View]bool{AllOpen: true, Mine: owner == caller || c.Assignee == caller, Unassigned: owner == "", Overdue: c.Late, SecondVote: c.AwaitsSecond()}
 	for view, is := range in {
 		if is {
 			w.Counts[view]++
 		}
 	}
+	if f.View != Decided {
+		w.offer(c, in[f.View], f)
+	}
+}
+
+// addDecided keeps the latest decided cases of the queues that match f, the latest first.
+func (w *Worklist) addDecided(v *state.View, c access.Caller, queues []string, f *Filter) error {
+	rows, err := v.DecidedCases(c.Tenant)
+	for _, row := range rows {
+		if slices.Contains(queues, row.Desk) {
+			w.offer(redact(row, v.Time()), true, f)
+		}
+	}
+	return err
+}
+
+// keepBranch drops the cases of other branches, unless branch is "".
+func (w *Worklist) keepBranch(v *state.View, branch string) (err error) {
+	if branch == "" {
+		return nil
+	}
+	w.Cases = slices.DeleteFunc(w.Cases, func(c *Case) bool {
+		row, unread := v.Session(c.Tenant, c.Session)
+		err = cmp.Or(err, unread)
+		return unread != nil || branchOf(row) != branch
+	})
+	return err
+}
+
+// keepFound drops the cases of the customers whom search does not find.
+func (w *Worklist) keepFound(search func([]string) ([]string, error)) error {
+	subjects := make([]string, len(w.Cases))
+	for i, c := range w.Cases {
+		subjects[i] = c.Subject
+	}
+	found, err := search(subjects)
+	slices.Sort(found)
+	w.Cases = slices.DeleteFunc(w.Cases, func(c *Case) bool {
+		_, is := slices.BinarySearch(found, c.Subject)
+		return !is
+	})
+	return err
+}
+
+// offer adds a case's values to those of the filters, and keeps the case if it is in the view and matches f.
+func (w *Worklist) offer(c *Case, inView bool, f *Filter) {
+	owner, reasons := c.Owner(), ShortReasons(c.Reasons)
 	for _, r := range reasons {
 		if !slices.Contains(w.Reasons, r) {
 			w.Reasons = append(w.Reasons, r)
@@ -123,7 +201,7 @@ func (w *Worklist) add(c *Case, caller string, f *Filter) {
 	if owner != "" && !slices.Contains(w.Owners, owner) {
 		w.Owners = append(w.Owners, owner)
 	}
-	if in[f.View] && (f.Queue == "" || f.Queue == c.Desk) && (f.Reason == "" || slices.Contains(reasons, f.Reason)) &&
+	if inView && (f.Queue == "" || f.Queue == c.Desk) && (f.Reason == "" || slices.Contains(reasons, f.Reason)) &&
 		(f.Owner == "" || f.Owner == owner) && (f.Priority == 0 || f.Priority == int(c.Triage.GetPriority())) {
 		w.Cases = append(w.Cases, c)
 	}

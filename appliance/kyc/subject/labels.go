@@ -23,6 +23,16 @@ import (
 // Only reviewers and compliance get labels. An erased person has none, nor has one whose data is damaged: one such
 // row must not hide the list.
 func (s *Service) Labels(ctx context.Context, c access.Caller, list string, ids ...string) (map[string]records.Label, error) {
+	return s.labels(ctx, c, list, ids, false)
+}
+
+// RefreshLabels is Labels for a page that reloads itself. It records an access only if this node has not just
+// shown all these labels to the caller.
+func (s *Service) RefreshLabels(ctx context.Context, c access.Caller, list string, ids ...string) (map[string]records.Label, error) {
+	return s.labels(ctx, c, list, ids, true)
+}
+
+func (s *Service) labels(ctx context.Context, c access.Caller, list string, ids []string, refresh bool) (map[string]records.Label, error) {
 	if !maySeeNames(c) {
 		return nil, nil
 	}
@@ -30,9 +40,13 @@ func (s *Service) Labels(ctx context.Context, c access.Caller, list string, ids 
 	if err != nil || len(all) == 0 {
 		return nil, err
 	}
+	if refresh && s.shown.hasAll(c, list, all, s.store.Now()) {
+		return all, nil
+	}
 	if err := s.discloseLabels(ctx, c, list, all); err != nil {
 		return nil, err
 	}
+	s.shown.add(c, list, all, s.store.Now())
 	return all, nil
 }
 

@@ -74,6 +74,19 @@ func (s *Service) Search(ctx context.Context, c access.Caller, text string) (*Ma
 	return out, err
 }
 
+// SearchAmong returns those of the subjects that Search would find. It records the access in the audit log only if
+// it finds nobody; otherwise the caller does so by getting their Labels.
+func (s *Service) SearchAmong(ctx context.Context, c access.Caller, list, text string, subjects []string) (directory.Result, error) {
+	if !maySeeNames(c) {
+		return directory.Result{}, problem.New(problem.Forbidden, "only reviewers and compliance can search for customers")
+	}
+	r, err := s.Directory.SearchAmong(ctx, c.Tenant, text, subjects)
+	if err == nil && r.Total == 0 {
+		err = s.auditLabels(ctx, c, list, 0)
+	}
+	return r, err
+}
+
 // addExactReference puts the people whose reference is text first. The state finds them, also while the index is being built.
 func (s *Service) addExactReference(tenant, text string, r *directory.Result) error {
 	t, err := s.store.TenantKey(tenant)

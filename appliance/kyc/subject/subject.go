@@ -29,6 +29,7 @@ type Service struct {
 	galleries *facesearch.Manager
 	jobs      *jobs.Pool
 	nodes     Nodes
+	shown     *shownLabels
 }
 
 // Nodes is the cluster, which deletes the rows of a large erasure in several commands.
@@ -39,7 +40,7 @@ type Nodes interface {
 
 // New returns a service. An erasure removes faces from galleries and wakes the pool's watchers.
 func New(store *records.Store, galleries *facesearch.Manager, pool *jobs.Pool, nodes Nodes) *Service {
-	return &Service{Directory: directory.New(store), store: store, galleries: galleries, jobs: pool, nodes: nodes}
+	return &Service{Directory: directory.New(store), store: store, galleries: galleries, jobs: pool, nodes: nodes, shown: newShownLabels()}
 }
 
 // Subject holds the data stored about a person.

@@ -48,7 +48,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted
-		p.FirstOfTwo = c.Triage.GetSecond() && !c.Voted && len(state.Votes(c.Case)) == 0
+		p.FirstOfTwo = isFirstOfTwo(c)
 		p.MayBlock = mayBlock && !p.FirstOfTwo
 		v.addChoices(p, s)
 		v.who.Purpose = "review" // the claim is the purpose

@@ -157,14 +157,12 @@ func (v *requestContext) blockFace() error {
 	}, func(c *review.Case) error { return v.redirect("/console/cases/"+c.ID, "done", "blocked", "case", c.ID) })
 }
 
-// addToBlocklist adds the face of a rejected case. It checks the role, because any reviewer can send the decision's form.
+// addToBlocklist adds the face of a rejected case.
 func (v *requestContext) addToBlocklist(c *review.Case, reason string) error {
 	votes := state.Votes(c.Case)
 	switch {
-	case !v.mayOpen("blockFace"):
-		return problem.New(problem.Forbidden, "adding a face to the blocklist requires the role compliance")
 	case c.State != state.CaseDecided || len(votes) == 0 || votes[len(votes)-1].Outcome != state.Rejected:
-		return problem.New(problem.CaseClosed, "only the face of a rejected case can be added here").WithAdvice("reject the case first")
+		return problem.New(problem.CaseClosed, "the case is not rejected").WithAdvice("only the face of a rejected case can be added here")
 	case reason == "" || !utf8.ValidString(reason) || utf8.RuneCountInString(reason) > maxBlockReason:
 		return problem.New(problem.BadValue, "a blocklist entry needs a reason of 1 to %d characters", maxBlockReason).WithField("note").
 			WithAdvice("write it in the note")

@@ -73,6 +73,11 @@ func (v *requestContext) decideCase() error {
 	if err != nil {
 		return err
 	}
+	if in := v.r.PostForm; in.Get("decision") == reject && in.Has("blocklist") {
+		if err := v.checkBlockOnReject(of); err != nil {
+			return v.caseFormError(of, err)
+		}
+	}
 	c, err := v.applyDecision(of, idem)
 	if errors.Is(err, problem.New(problem.NotClaimed, "")) {
 		// The claim has expired. Accept the decision if nobody else has claimed the case and it is unchanged.
@@ -106,6 +111,30 @@ func (v *requestContext) decideCase() error {
 		return err
 	}
 	return v.redirect("/console/cases/"+next.ID, "done", done, "case", of)
+}
+
+// checkBlockOnReject returns an error if the user could reject a case but not block its face, so that the form is
+// never carried out by half.
+func (v *requestContext) checkBlockOnReject(of string) error {
+	if !v.mayOpen("blockFace") { // any reviewer can send the decision's form
+		return problem.New(problem.Forbidden, "adding a face to the blocklist requires the role compliance").
+			WithAdvice("the case is unchanged: send the decision without the blocklist")
+	}
+	c, err := v.Reviews.Get(v.ctx(), v.who, of)
+	switch {
+	case err != nil:
+		return err
+	case c.Monitoring:
+		return problem.New(problem.BadValue, "a monitored customer has no face to block").WithField("blocklist")
+	case isFirstOfTwo(c):
+		return problem.New(problem.BadValue, "a face can be blocked only with the second decision").WithField("blocklist")
+	}
+	return nil
+}
+
+// isFirstOfTwo reports whether the next vote on a case leaves it open.
+func isFirstOfTwo(c *review.Case) bool {
+	return c.Triage.GetSecond() && !c.Voted && len(state.Votes(c.Case)) == 0
 }
 
 // applyDecision carries out the decision in the submitted form.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -12,8 +13,10 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/directory"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/statistics"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -24,10 +27,40 @@ func queueName(queue string) string {
 	return map[string]string{state.QueueReview: "Review", state.QueueCompliance: "Compliance"}[queue]
 }
 
-func (v *requestContext) showQueue() error {
-	in := v.r.URL.Query()
+// refreshHeader marks the request with which a page reloads itself.
+const refreshHeader = "Gatehouse-Refresh"
+
+func (v *requestContext) showQueue() error { return v.renderQueue(v.r.URL.Query(), "") }
+
+// searchQueue applies the queue's form. It is posted, because the search text is personal data and must not appear
+// in a URL. Without a text, the filters get one.
+func (v *requestContext) searchQueue() error {
+	if err := v.parseForm(); err != nil {
+		return err
+	}
+	in := v.r.PostForm
+	if text := strings.TrimSpace(in.Get("text")); text != "" {
+		return v.renderQueue(in, text)
+	}
+	var query []string
+	for _, name := range []string{"view", "reason", "priority", "branch", "assignee", "desk", "order"} {
+		if value := in.Get(name); value != "" {
+			query = append(query, name, value)
+		}
+	}
+	return v.redirect("/console/queue", query...)
+}
+
+func (v *requestContext) renderQueue(in url.Values, text string) error {
 	f := review.Filter{View: review.View(in.Get("view")), Queue: in.Get("desk"), Reason: in.Get("reason"), Owner: in.Get("assignee"),
-		Order: in.Get("order"), Limit: casesPerPage}
+		Branch: in.Get("branch"), Order: in.Get("order"), Limit: casesPerPage}
+	var found directory.Result
+	if text != "" {
+		f.Search = func(subjects []string) (_ []string, err error) {
+			found, err = v.Subjects.SearchAmong(v.ctx(), v.who, "queue", text, subjects)
+			return found.Subjects, err
+		}
+	}
 	for name, n := range map[string]*int{"priority": &f.Priority, "from": &f.Offset} {
 		var err error
 		if *n, err = strconv.Atoi(cmp.Or(in.Get(name), "0")); err != nil {
@@ -39,7 +72,9 @@ func (v *requestContext) showQueue() error {
 		return err
 	}
 	p := &ui.Queue{Form: newForm(), Unassigned: w.Counts[review.Unassigned], Mine: w.Counts[review.Mine], Overdue: w.Counts[review.Overdue],
-		View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases), Matches: w.Matches}
+		View: string(f.View), Filters: v.queueFilters(f, w), From: w.Offset + 1, To: w.Offset + len(w.Cases), Matches: w.Matches,
+		Text: text, Indexing: found.Building, Decided: f.View == review.Decided}
+	p.NotUpgraded = p.Decided && !v.Reviews.CanAssign()
 	if p.Rescreening, err = v.rescreeningNotice(); err != nil {
 		return err
 	}
@@ -62,11 +97,15 @@ func addQueueLinks(p *ui.Queue, in url.Values, w *review.Worklist) {
 		view       review.View
 		name, tone string
 	}{{review.AllOpen, "All open", ""}, {review.Mine, "My cases", "info"}, {review.Unassigned, "Unassigned", ""}, {review.Overdue, "Overdue", "bad"},
-		{review.SecondVote, "Awaiting four-eyes approval", ""}} {
-		tab := ui.QueueTab{Name: t.name, Tone: t.tone, Path: "/console/queue?view=" + string(t.view), Count: w.Counts[t.view], Here: string(t.view) == p.View}
-		if p.Tabs = append(p.Tabs, tab); tab.Here && len(kept) > 0 {
+		{review.SecondVote, "Awaiting four-eyes approval", ""}, {review.Decided, "Decided", ""}} {
+		tab := ui.QueueTab{Name: t.name, Tone: t.tone, Path: "/console/queue?view=" + string(t.view), Count: w.Counts[t.view], Here: string(t.view) == p.View,
+			Uncounted: t.view == review.Decided}
+		if p.Tabs = append(p.Tabs, tab); tab.Here && (len(kept) > 0 || p.Text != "") {
 			p.Unfiltered = tab.Path
 		}
+	}
+	if p.Text != "" { // a link cannot carry the text
+		return
 	}
 	kept.Set("view", p.View)
 	page := func(from int) string { return "/console/queue?" + kept.Encode() + "&from=" + strconv.Itoa(from) }
@@ -89,11 +128,25 @@ func (v *requestContext) queueFilters(f review.Filter, w *review.Worklist) []ui.
 	all := []ui.QueueFilter{
 		{Name: "reason", Label: "Reason", Options: selectOption(f.Reason, reasons...)},
 		{Name: "priority", Label: "Priority", Options: selectOption(strconv.Itoa(f.Priority), priorities...)},
-		{Name: "assignee", Label: "Assignee", Options: v.peopleOptions("All assignees", f.Owner, withChosen(w.Owners, f.Owner))},
 	}
+	if names := withChosen(w.Branches, f.Branch); len(names) > 1 || f.Branch != "" {
+		branches := []ui.Option{{Text: "All branches"}}
+		for _, name := range names {
+			branches = append(branches, ui.Option{Value: name, Text: statistics.BranchLabel(name)})
+		}
+		all = append(all, ui.QueueFilter{Name: "branch", Label: "Branch", Options: selectOption(f.Branch, branches...)})
+	}
+	label, anybody := "Assignee", "All assignees"
+	if f.View == review.Decided {
+		label, anybody = "Decided by", "All reviewers"
+	}
+	all = append(all, ui.QueueFilter{Name: "assignee", Label: label, Options: v.peopleOptions(anybody, f.Owner, withChosen(w.Owners, f.Owner))})
 	if v.who.HasRole(access.Compliance) {
 		all = append(all, ui.QueueFilter{Name: "desk", Label: "Queue", Options: selectOption(f.Queue, ui.Option{Text: "Both queues"},
 			ui.Option{Value: state.QueueReview, Text: "Review"}, ui.Option{Value: state.QueueCompliance, Text: "Compliance"})})
+	}
+	if f.View == review.Decided {
+		return all
 	}
 	return append(all, ui.QueueFilter{Name: "order", Label: "Order", Options: selectOption(f.Order, ui.Option{Text: "Most urgent first"},
 		ui.Option{Value: review.ByDeadline, Text: "Earliest deadline first"}, ui.Option{Value: review.ByAge, Text: "Oldest first"})})
@@ -123,7 +176,11 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 	for _, c := range cases {
 		sessions = append(sessions, c.Session)
 	}
-	labels, err := v.Subjects.Labels(v.ctx(), v.who, "queue", sessions...)
+	read := v.Subjects.Labels
+	if v.r.Method == http.MethodGet && v.r.Header.Get(refreshHeader) != "" {
+		read = v.Subjects.RefreshLabels
+	}
+	labels, err := read(v.ctx(), v.who, "queue", sessions...)
 	if err != nil {
 		return nil, err
 	}
@@ -132,6 +189,15 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 			Compliance: c.Desk == state.QueueCompliance, Reasons: reasonBadges(c.Reasons), Source: v.actorName(c.CreatedBy),
 			Due: time.Unix(0, c.DueNs).Sub(v.Now()), Late: c.Late, Owner: v.actorName(c.Owner()), Claimed: c.Claimed()}
 		row.Left = toPercent(float64(row.Due) / float64(max(1, c.DueNs-c.OpenedNs)))
+		if c.Branch != state.BranchNone && c.Branch != state.BranchStaff { // otherwise the sender's name says more
+			row.Source = c.Branch
+		}
+		if vote := c.DecidingVote(); vote != nil {
+			row.Outcome, row.DecidedAt = ui.Badge{Text: "Rejected", Tone: "bad", Icon: "close"}, timeFromNs(vote.AtNs)
+			if vote.Outcome == state.Approved {
+				row.Outcome = ui.Badge{Text: "Approved", Tone: "good", Icon: "pass"}
+			}
+		}
 		if c.AwaitsSecond() {
 			row.Reasons = append(row.Reasons, ui.Badge{Text: "Second decision needed", Tone: "info", Icon: "four-eyes"})
 		}

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"html"
 	"net/url"
 	"regexp"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testwait"
 )
 
 // Reviewers find their cases in the queue, hand one over with a note, and cannot use the blocklist.
@@ -82,9 +84,81 @@ func TestQueueAndAssignment(t *testing.T) {
 	ben.post(t, at+"/claim", nil).want(t, 303)
 	ben.post(t, at+"/decide", url.Values{"decision": {"again"}, "again.selfie": {"liveness.doubtful"}}).want(t, 303)
 	anna.post(t, "/console/cases/"+second+"/decide", url.Values{"decision": {"reject"}, "reject": {"not_live"}, "blocklist": {"on"}}).want(t, 403)
+	listed(anna, "", second)
+	if page := ben.post(t, at+"/claim", nil).want(t, 409).page; !strings.Contains(page, "<title>The case is waiting for new pictures") {
+		t.Errorf("the title does not name the state: %s", page)
+	}
 	if a := officer.Do(t, "GET", "/v1/blocklist", nil).Want(t, 200); strings.Contains(string(a.Body), "blk_") {
 		t.Errorf("a reviewer has blocked a face: %s", a.Body)
 	}
+}
+
+// Reviewers search and filter the queue, and find a case again after its decision. A refresh is audited only for new names.
+func TestQueueSearchAndDecided(t *testing.T) {
+	n := shared.Node(t)
+	home := n.TestTenant(t, "specimens")
+	first := specimen(t, home)
+	anna := employ(t, n, home, "Anna", access.Reviewer)
+	rows := regexp.MustCompile(`href="/console/cases/(cas_\w+)" data-row`)
+	want := func(a *answer, cases ...string) string {
+		t.Helper()
+		var got []string
+		for _, m := range rows.FindAllStringSubmatch(a.want(t, 200).page, -1) {
+			got = append(got, m[1])
+		}
+		if !slices.Equal(got, cases) {
+			t.Errorf("got %v, want %v", got, cases)
+		}
+		return a.page
+	}
+	audited := func(events int) {
+		t.Helper()
+		if got := appliancetest.Counts(home.Leaves(t))["access.names"]; got != events {
+			t.Errorf("%d events, want %d", got, events)
+		}
+	}
+	const refresh = "Gatehouse-Refresh: 1"
+	want(anna.get(t, "/console/queue", refresh), first)
+	want(anna.get(t, "/console/queue", refresh), first)
+	audited(1)
+	want(anna.get(t, "/console/queue"), first)
+	audited(2)
+	sender := home.Key(t, access.Operator)
+	home.Admin.Do(t, "PUT", "/v1/clients/"+sender.ID+"/branch", appliancetest.JSON(`{"branch":"Old Town"}`)).Want(t, 200)
+	second := specimen(t, home)
+	want(anna.get(t, "/console/queue", refresh), first, second)
+	audited(3)
+
+	name := find(t, want(anna.get(t, "/console/queue?branch=Old+Town"), second), `data-row><bdi>([^<]+)`)
+	want(anna.get(t, "/console/queue?branch=(none)"), first)
+	if to := anna.post(t, "/console/queue", url.Values{"text": {" "}, "priority": {"2"}}).want(t, 303).header.Get("Location"); to != "/console/queue?priority=2" {
+		t.Errorf("the filters lead to %s", to)
+	}
+	testwait.For(t, "the search index is built", func() bool {
+		return !strings.Contains(anna.post(t, "/console/queue", url.Values{"text": {name}}).page, "still being built")
+	})
+	page := want(anna.post(t, "/console/queue", url.Values{"text": {strings.ToLower(html.UnescapeString(name))}, "branch": {"Old Town"}}), second)
+	want(anna.post(t, "/console/queue", url.Values{"text": {find(t, page, `class="sub"><bdi>([^<]+)</bdi> · `)}}), second)
+	if page := want(anna.post(t, "/console/queue", url.Values{"text": {"<nobody>"}})); !strings.Contains(page, `value="&lt;nobody&gt;"`) {
+		t.Errorf("the search text is lost: %s", page)
+	}
+	anna.post(t, "/console/queue", url.Values{"text": {strings.Repeat("a", 300)}}).want(t, 400)
+
+	want(anna.get(t, "/console/queue?view=decided"))
+	for _, of := range []string{second, first} {
+		anna.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
+		anna.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"not_live"}}).want(t, 303)
+	}
+	want(anna.get(t, "/console/queue"))
+	want(anna.get(t, "/console/queue?view=decided"), first, second)
+	want(employ(t, n, n.Tenant(t), "Stranger", access.Reviewer).get(t, "/console/queue?view=decided"))
+
+	b := open(t, n, anna)
+	b.goTo("/console/queue?view=decided")
+	b.shot("queue-decided")
+	b.accessible("queue-decided", looks()[0], looks()[3])
+	ask[bool](b, `(document.getElementById("queue-search").value = "`+first[len(first)-8:]+`", document.getElementById("apply").click(), true)`)
+	b.until(`document.querySelectorAll("[data-row]").length == 1 && !location.search`)
 }
 
 // Compliance rejects a case and blocks its face in one step. The decided case shows its outcome, and its evidence for a purpose.

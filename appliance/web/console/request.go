@@ -186,6 +186,9 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 	if p.Kind == problem.BadValue { // a slip in a form needs no reference to the node's log
 		t.Title, t.Request = "Check what you entered", ""
 	}
+	if p.Kind == problem.CaseClosed { // the detail says what state the case is in
+		t.Title, t.Detail = strings.TrimSuffix(t.Detail, "."), ""
+	}
 	if p.Kind == problem.NoRoute {
 		t.Title, t.Detail = "There is no such page", ""
 	}

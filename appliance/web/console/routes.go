@@ -68,6 +68,7 @@ func routeTable() []route {
 		post("setTariff", tariffPath, rolesOf("setTariff"), audit.ConfigTariff, 0, (*requestContext).setTariff),
 
 		get("openQueue", "/console/queue", rolesOf("listCases"), audit.AccessNames, 0, (*requestContext).showQueue),
+		post("searchQueue", "/console/queue", rolesOf("listCases"), audit.AccessNames, 0, (*requestContext).searchQueue),
 		post("takeCase", "/console/cases/next", rolesOf("claimNextCase"), audit.ReviewClaim, 0, (*requestContext).claimNextCase),
 		get("openCase", "/console/cases/{case}", rolesOf("getCase"), audit.AccessCase, 0, (*requestContext).showCase),
 		post("claimCase", "/console/cases/{case}/claim", rolesOf("claimCase"), audit.ReviewClaim, 0, (*requestContext).claimCase),
