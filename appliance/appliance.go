@@ -29,6 +29,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/rollout"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
@@ -140,6 +141,7 @@ type Node struct {
 	probe       *watch.DiskProbe
 	watchdog    *watch.Watchdog
 	uptime      *health.Probe
+	anomalies   *anomaly.Monitor
 	jobs        *jobs.Pool
 	faces       *facesearch.Manager
 	policies    *policy.Manager

@@ -251,6 +251,7 @@ func (n *Node) openServices() error {
 	}
 	n.rollout = n.newRollout()
 	n.kyc, n.pipeline = kyc.New(n.kycConfig())
+	n.anomalies = n.newAnomalyMonitor()
 	audited := filepath.Join(n.Data, "audit")
 	if err := disk.MkdirAll(audited); err != nil {
 		return err
@@ -403,7 +404,7 @@ func (n *Node) openAPI() error {
 	sources := health.Sources{Node: n.raft, State: n.state, Keys: n.seal, Jobs: n.jobs, Disk: n.disk, Faces: n.faces, Lists: n.screening, Forward: n.forwarder,
 		Webhooks: n.webhooks, Connectors: n.connectors, Members: n.members, Copies: n.replica, Backup: n.archive, Devices: n.engine.Devices,
 		Models: n.models, HasCurrentRing: n.distributor.HasCurrentRing, Expiry: n.cert.Expiry,
-		Alarms: n.watchdog.Alarms, CPUs: min(n.engine.Workers(), runtime.NumCPU()),
+		Alarms: n.watchdog.Alarms, Anomalies: n.anomalies, CPUs: min(n.engine.Workers(), runtime.NumCPU()),
 		Support: &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail}}
 	n.metrics.RegisterSources(sources)
 	hasPack, _ := n.models.Ready()

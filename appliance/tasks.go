@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"gatehouse/appliance/base/task"
+	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
@@ -62,6 +63,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("clock and blob sweep", n.runMaintenance), // the clock acts on the leader
 		task.Periodic("simulated reviews", task.Schedule{On: task.Leader, Every: reviewEvery}, n.runTestReviews),
 		task.Periodic("availability probe", task.Schedule{On: task.EveryNode, Every: health.ProbeEvery}, n.uptime.Sample),
+		task.Periodic("anomalies", task.Schedule{On: task.EveryNode, Every: anomaly.CheckEvery}, n.checkAnomalies),
 		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("backup", n.archive.Run),

@@ -17,7 +17,8 @@ type Cluster struct {
 	Verdict Verdict
 	Why     string
 	Advice  []string // what to do, the most urgent first
-	From    string   // the node that was queried
+	Alarms  []Alarm
+	From    string // the node that was queried
 	At      time.Time
 	Nodes   []Node
 	Cards   []GPU // GPUs of that node

@@ -3905,7 +3905,7 @@ type Status struct {
 	// AcceptSpecimens `true` if the node that answers waives the specimen check
 	AcceptSpecimens *bool `json:"accept_specimens,omitempty"`
 
-	// Alarms Alarms of the node that answers; only for administrators of the platform
+	// Alarms Anomaly alarms of the caller's tenant. The platform tenant also gets the alarms of the node that answers, and `load_high`
 	Alarms       *[]StatusAlarm `json:"alarms,omitempty"`
 	AppliedIndex int64          `json:"applied_index"`
 	Audit        []LogHead      `json:"audit"`

@@ -4013,7 +4013,7 @@ components:
         disk: {$ref: "#/components/schemas/StatusDisk"}
         alarms:
           type: array
-          description: Alarms of the node that answers; only for administrators of the platform
+          description: Anomaly alarms of the caller's tenant. The platform tenant also gets the alarms of the node that answers, and `load_high`
           items: {$ref: "#/components/schemas/StatusAlarm"}
         devices:
           type: array

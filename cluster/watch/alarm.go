@@ -43,7 +43,22 @@ const (
 	PackNotLoaded        Kind = "pack_not_loaded"
 )
 
-// Kinds returns all kinds of alarm.
+// Kinds of anomaly alarm. They are about the verifications of the whole cluster, and not about a node's health.
+const (
+	ManyErrors     Kind = "many_errors"
+	ManyAttacks    Kind = "many_attacks"
+	ManyRejections Kind = "many_rejections"
+	VolumeHigh     Kind = "volume_high"
+	VolumeLow      Kind = "volume_low"
+	LoadHigh       Kind = "load_high"
+)
+
+// AnomalyKinds returns all kinds of anomaly alarm.
+func AnomalyKinds() []Kind {
+	return []Kind{ManyErrors, ManyAttacks, ManyRejections, VolumeHigh, VolumeLow, LoadHigh}
+}
+
+// Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
 	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
@@ -55,6 +70,7 @@ type Alarm struct {
 	Kind   Kind
 	Ended  bool
 	Detail string // what was measured
+	Tenant string // of an anomaly; empty if the alarm is about the node or the cluster
 }
 
 // Description tells the operator what has happened.
@@ -127,6 +143,18 @@ func (k Kind) Description() string {
 		return "The recomputation of stored faces for the next model pack makes no progress. All faces stay searchable, but the migration cannot continue."
 	case PackNotLoaded:
 		return "This node has not loaded a model pack that the cluster uses. Without the active pack, it cannot verify."
+	case ManyErrors:
+		return "Many verifications fail. These customers got no decision, and must start again."
+	case ManyAttacks:
+		return "Many verifications look like fraud. Somebody may be trying pictures until one passes."
+	case ManyRejections:
+		return "Many verifications are rejected. A changed rule or a faulty camera may be turning honest customers away."
+	case VolumeHigh:
+		return "There are more verifications than usual. A client may be repeating its requests, or its key may be misused."
+	case VolumeLow:
+		return "There are fewer verifications than usual. Customers may be unable to reach the cluster."
+	case LoadHigh:
+		return "The cluster is near its capacity. A peak or the loss of a node would make customers wait."
 	}
 	return ""
 }
@@ -203,6 +231,18 @@ func (k Kind) Advice() string {
 		return "'gatehouse models status' shows the progress, and the leader's log has the cause. Check that the leader is unsealed and has both packs."
 	case PackNotLoaded:
 		return "'gatehouse models status' shows the cause for each node. Free memory or disk space, or drop the next pack: 'gatehouse models retire NAME'."
+	case ManyErrors:
+		return "The reports list the reasons for failures, and the nodes' logs have the causes."
+	case ManyAttacks:
+		return "Look in the reports for the branch and the signals, and tell the fraud team. Revoke the API client if it is misused."
+	case ManyRejections:
+		return "Look in the reports for the branch and the reasons. If the rules or settings have just changed, undo that."
+	case VolumeHigh:
+		return "Look in the reports for the branch, and ask whether a campaign or a batch explains it."
+	case VolumeLow:
+		return "Unless it is a holiday, check the systems that send verifications, their keys, and the network."
+	case LoadHigh:
+		return "Bring back any node that is away, and postpone batches. If it recurs, add processors or a GPU: 'gatehouse capacity' says how many."
 	}
 	return ""
 }

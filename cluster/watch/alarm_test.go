@@ -27,7 +27,7 @@ func TestAlarmsThatOthersSet(t *testing.T) {
 
 func TestEveryAlarmSaysWhatIsWrongAndWhatToDo(t *testing.T) {
 	seen := map[string]watch.Kind{}
-	for _, k := range watch.Kinds() {
+	for _, k := range append(watch.Kinds(), watch.AnomalyKinds()...) {
 		for _, text := range []string{string(k), k.Description(), k.Advice()} {
 			if was, twice := seen[text]; text == "" || twice {
 				t.Errorf("%s says %q, as %s", k, text, was)

@@ -389,7 +389,7 @@ func (g *generator) timeMove() {
 		g.now += passed
 		g.erasure()
 	default:
-		g.step(g.tick(g.now + passed))
+		g.step(g.probe(g.now+passed, g.now, g.now+passed/3, g.now+passed/2))
 	}
 }
 

@@ -25,7 +25,7 @@ import (
 const alarmPause = time.Minute
 
 // alarmQueue holds the alarms that are not yet in the audit log. If an alarm recurs before its end is
-// written, the end is dropped, so at most two entries of each kind are queued.
+// written, the end is dropped, so at most two entries of each kind and tenant are queued.
 type alarmQueue struct {
 	news chan struct{}
 
@@ -38,7 +38,7 @@ func newAlarmQueue() *alarmQueue { return &alarmQueue{news: make(chan struct{}, 
 func (a *alarmQueue) add(next watch.Alarm) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	i := slices.IndexFunc(a.waiting, func(w watch.Alarm) bool { return w.Kind == next.Kind && w.Ended })
+	i := slices.IndexFunc(a.waiting, func(w watch.Alarm) bool { return w.Kind == next.Kind && w.Tenant == next.Tenant && w.Ended })
 	if i >= 0 && !next.Ended {
 		a.waiting = slices.Delete(a.waiting, i, i+1)
 		return
@@ -81,12 +81,16 @@ func NewAlarmLog(proposer *proposal.Proposer, log *slog.Logger) *AlarmLog {
 	return &AlarmLog{proposer: proposer, log: log, alarms: newAlarmQueue()}
 }
 
-// Add logs an alarm of the watchdog and queues it for the audit log.
+// Add logs an alarm and queues it for the audit log: that of its tenant, or else the cluster's own.
 func (l *AlarmLog) Add(a watch.Alarm) {
+	log := l.log
+	if a.Tenant != "" {
+		log = log.With("tenant", a.Tenant)
+	}
 	if a.Ended {
-		l.log.Info("an alarm has ended", "alarm", string(a.Kind))
+		log.Info("an alarm has ended", "alarm", string(a.Kind))
 	} else {
-		l.log.Error("alarm: "+a.Kind.Description(), "alarm", string(a.Kind), "measured", a.Detail, "next", a.Kind.Advice())
+		log.Error("alarm: "+a.Kind.Description(), "alarm", string(a.Kind), "measured", a.Detail, "next", a.Kind.Advice())
 	}
 	l.alarms.add(a)
 }
@@ -119,7 +123,7 @@ func (l *AlarmLog) Run(ctx context.Context) {
 func (l *AlarmLog) recordAlarm(ctx context.Context, a watch.Alarm, once *proposal.Idempotency) bool {
 	e := &command.Event{Action: string(alarmAction(a)), ObjectType: "node", ObjectId: l.proposer.Node, Result: string(audit.OK),
 		Facts: map[string]string{"alarm": string(a.Kind), "ended": fmt.Sprint(a.Ended)}}
-	_, err := l.proposer.Propose(ctx, access.Caller{}, command.Type_RECORD, nil, once, e)
+	_, err := l.proposer.Propose(ctx, access.Caller{Tenant: a.Tenant}, command.Type_RECORD, nil, once, e)
 	if err == nil || errors.Is(err, cluster.ErrVersion) { // a member on an earlier release would stop at this entry
 		return true
 	}

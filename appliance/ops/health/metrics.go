@@ -1,7 +1,8 @@
 // Package health reports the node's condition: Prometheus metrics and readiness checks.
 //
 // It must never reveal a person or a key. Labels are routes, stages and states of the node, except that the
-// count of verifications has a tenant label. HandlerFor hides other tenants' activity from a tenant.
+// count of verifications and the anomaly alarms have a tenant label. HandlerFor hides other tenants' activity
+// from a tenant.
 package health
 
 import (
@@ -20,6 +21,7 @@ import (
 	"gatehouse/appliance/kyc/jobs"
 	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/membership"
@@ -54,6 +56,7 @@ type Sources struct {
 	Members    *membership.Service
 	Copies     *replica.Replica
 	Backup     *archiver.Archiver
+	Anomalies  *anomaly.Monitor
 	Devices    func() []onnx.DeviceStatus
 	// Expiry returns when the API's certificate expires.
 	Expiry func() time.Time
@@ -159,6 +162,7 @@ func (m *Metrics) RegisterSources(s Sources) {
 				return boolToFloat(slices.ContainsFunc(s.Alarms(), func(a watch.Alarm) bool { return a.Kind == k }))
 			}))
 	}
+	m.registerAnomalies(s.Anomalies)
 	m.registerCluster(s)
 	m.registerBackup(s.Backup)
 	m.registerDevices(s.Devices)

@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v4"
 
+	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/engine/onnx"
 )
@@ -31,7 +32,7 @@ func described(t *testing.T) map[string]string {
 	}
 	m := NewMetrics("test")
 	gpus := []onnx.DeviceStatus{{Name: "cuda:0"}}
-	m.RegisterSources(Sources{Forward: f, Devices: func() []onnx.DeviceStatus { return gpus }})
+	m.RegisterSources(Sources{Forward: f, Anomalies: anomaly.New(anomaly.Config{}), Devices: func() []onnx.DeviceStatus { return gpus }})
 	all := map[string]string{"up": ""} // Prometheus' own
 	descs := make(chan *prometheus.Desc)
 	go func() {

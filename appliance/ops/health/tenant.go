@@ -8,9 +8,10 @@ import (
 	dto "github.com/prometheus/client_model/go"
 )
 
-// outcomesMetric is the only metric with a tenant label.
+// These are the only metrics with a tenant label.
 const (
 	outcomesMetric = "gatehouse_verifications_total"
+	anomalyMetric  = "gatehouse_anomaly"
 	tenantLabel    = "tenant"
 )
 
@@ -24,13 +25,13 @@ func sharedMetrics() []string {
 }
 
 // HandlerFor serves metrics to a tenant other than the platform tenant: the node's health and the tenant's
-// own verifications.
+// own verifications and anomalies.
 func (m *Metrics) HandlerFor(tenant string) http.Handler {
 	return newMetricsHandler(prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {
 		all, err := m.registry.Gather()
 		var seen []*dto.MetricFamily
 		for _, f := range all {
-			if f.GetName() == outcomesMetric {
+			if f.GetName() == outcomesMetric || f.GetName() == anomalyMetric {
 				f.Metric = slices.DeleteFunc(f.Metric, func(m *dto.Metric) bool {
 					return !slices.ContainsFunc(m.Label, func(l *dto.LabelPair) bool { return l.GetName() == tenantLabel && l.GetValue() == tenant })
 				})

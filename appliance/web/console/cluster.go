@@ -22,6 +22,9 @@ func (v *requestContext) showCluster() error {
 		return err
 	}
 	p := &ui.Cluster{Whole: whole, At: v.Now(), Advice: o.Advice}
+	if p.Alarms, err = v.alarmViews(); err != nil {
+		return err
+	}
 	p.Verdict, p.Why = clusterVerdict(o)
 	if len(o.Members) == 1 {
 		p.Advice = append(p.Advice, "with two more nodes, one may fail: run 'gatehouse cluster invite'.")

@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/membership"
@@ -45,6 +46,8 @@ type Config struct {
 	State    *state.State
 	Log      *slog.Logger
 	Now      func() time.Time
+	// Anomalies holds the current anomaly alarms.
+	Anomalies *anomaly.Monitor
 	// Export responds with an audit log bundle, and Alone runs an expensive operation. Both apply concurrency
 	// limits that the console shares with the API.
 	Export func(context.Context, http.ResponseWriter, access.Caller, string, auditlog.Range, *proposal.Idempotency) error

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/ops/health"
+	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -139,7 +140,7 @@ func (s *Server) GetStatus(w http.ResponseWriter, r *http.Request) {
 		free, total := s.Sources.Disk.Space()
 		size, _ := s.Sources.State.Size()
 		out.Disk.FreeBytes, out.Disk.TotalBytes, out.Disk.StateBytes = int64(free), int64(total), size
-		out.Alarms, out.Devices = s.alarmsResponse(), s.devicesResponse()
+		out.Alarms, out.Devices = s.alarmsResponse(c, true), s.devicesResponse()
 		if note, err := s.Migration.Recommendation(); err != nil {
 			return err
 		} else if note != "" {
@@ -179,10 +180,17 @@ func (s *Server) productionWarnings() *[]string {
 	return &all
 }
 
-// alarmsResponse returns this node's alarms, or nil if there are none.
-func (s *Server) alarmsResponse() *[]api.StatusAlarm {
+// alarmsResponse returns the caller's anomaly alarms, after this node's own for the platform tenant, or nil if there are none.
+func (s *Server) alarmsResponse(c access.Caller, platform bool) *[]api.StatusAlarm {
+	var active []watch.Alarm
+	if platform {
+		active = s.Sources.Alarms()
+	}
+	for _, a := range s.Sources.Anomalies.Active(c, platform) {
+		active = append(active, a.Alarm)
+	}
 	var all []api.StatusAlarm
-	for _, a := range s.Sources.Alarms() {
+	for _, a := range active {
 		all = append(all, api.StatusAlarm{Alarm: string(a.Kind), Detail: a.Detail, Next: a.Kind.Advice()})
 	}
 	if all == nil {
@@ -241,7 +249,7 @@ func (s *Server) writeTenantStatus(w http.ResponseWriter, c access.Caller, out *
 		}
 	}
 	out.Jobs.Workers = s.Sources.Jobs.Stats().Workers
-	out.AppliedIndex, out.StateHash = 0, ""
+	out.AppliedIndex, out.StateHash, out.Alarms = 0, "", s.alarmsResponse(c, false)
 	if err := s.addRescreeningNotes(out, c.Tenant); err != nil {
 		return err
 	}

@@ -82,11 +82,10 @@ groups:
           summary: One verification in twenty takes longer than 3 seconds.
           runbook_url: docs/runbook.md#verifications-are-slow-or-refused
       - alert: GatehouseNearCapacity
-        expr: sum(rate(gatehouse_jobs_cpu_seconds[10m])) > 0.8 * sum(gatehouse_jobs_processors)
-        for: 30m
+        expr: max by (job) (gatehouse_anomaly{alarm="load_high"}) == 1
         labels: {severity: warning}
         annotations:
-          summary: The cluster runs at more than 80 % of its capacity.
+          summary: The cluster runs at more than 70 % of its capacity.
           runbook_url: docs/runbook.md#what-to-buy
       - alert: GatehouseGalleryLoading
         expr: gatehouse_gallery_ready == 0
@@ -145,9 +144,32 @@ groups:
           summary: A connector does not answer, so a tenant's customers go to review.
           runbook_url: docs/runbook.md#a-connector-keeps-failing
       - alert: GatehouseManyRejected
-        expr: sum(increase(gatehouse_verifications_total{outcome="rejected"}[1h])) > 0.15 * sum(increase(gatehouse_verifications_total[1h])) and sum(increase(gatehouse_verifications_total[1h])) > 50
-        for: 15m
+        expr: max by (job, tenant) (gatehouse_anomaly{alarm="many_rejections"}) == 1
         labels: {severity: warning}
         annotations:
-          summary: More than 15 % of the verifications of the last hour were rejected.
+          summary: "More than 15 % of the verifications of {{ $labels.tenant }} are rejected."
           runbook_url: docs/runbook.md#many-are-rejected
+      - alert: GatehouseManyErrors
+        expr: max by (job, tenant) (gatehouse_anomaly{alarm="many_errors"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 1 % of the verifications of {{ $labels.tenant }} end in an error."
+          runbook_url: docs/runbook.md#anomaly-alarms
+      - alert: GatehouseManyAttacks
+        expr: max by (job, tenant) (gatehouse_anomaly{alarm="many_attacks"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "Unusually many verifications of {{ $labels.tenant }} look like fraud."
+          runbook_url: docs/runbook.md#anomaly-alarms
+      - alert: GatehouseVolumeHigh
+        expr: max by (job, tenant) (gatehouse_anomaly{alarm="volume_high"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.tenant }} has over 30 % more verifications than usual at this time."
+          runbook_url: docs/runbook.md#anomaly-alarms
+      - alert: GatehouseVolumeLow
+        expr: max by (job, tenant) (gatehouse_anomaly{alarm="volume_low"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.tenant }} has over 30 % fewer verifications than usual at this time."
+          runbook_url: docs/runbook.md#anomaly-alarms

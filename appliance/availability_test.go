@@ -1,0 +1,43 @@
+package appliance_test
+
+import (
+	"testing"
+	"time"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/state"
+	"gatehouse/store/testwait"
+)
+
+// The time in which a node is stopped or sealed counts against the availability, and stays counted after a restart.
+func TestAvailabilityCountsStoppedAndSealedTime(t *testing.T) {
+	n := appliancetest.Start(t)
+	measure := func() (a state.Availability) {
+		t.Helper()
+		if err := n.Appliance().AdvanceClock(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		err := n.Appliance().Records().State.View(func(v *state.View) (err error) { a, err = v.Availability(0, v.Time()); return err })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return a
+	}
+	awaitUp := func(before state.Availability) (a state.Availability) {
+		t.Helper()
+		testwait.For(t, "the probe sees the node up", func() bool { a = measure(); return a.Measured-a.Down > before.Measured-before.Down })
+		return a
+	}
+	awaitUp(state.Availability{})
+	n.Restart(t, func() { n.Clock.Advance(time.Hour) })
+	if a := awaitUp(measure()); a.Longest < time.Hour {
+		t.Errorf("after an hour's stop: %+v", a)
+	}
+
+	n.Restart(t, func() { n.LoseKeyFile(t) })
+	before := measure()
+	n.Clock.Advance(5 * time.Second)
+	if a := measure(); before.Down < time.Hour || a.Down-before.Down < 5*time.Second || a.Down-before.Down != a.Measured-before.Measured {
+		t.Errorf("sealed, from %+v to %+v", before, a)
+	}
+}

@@ -1,0 +1,55 @@
+package console_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/testwait"
+)
+
+// Verifications that fail on damaged pictures raise an alarm everywhere that their tenant looks, and for no other.
+func TestAnomalyAlarm(t *testing.T) {
+	n := appliancetest.Start(t)
+	home, other := n.Tenant(t), n.Tenant(t)
+	branch := home.Key(t, access.Operator)
+	var sessions []string
+	for range 5 {
+		sessions = append(sessions, branch.Filled(t))
+	}
+	err := filepath.WalkDir(filepath.Join(n.Configuration().Data, "blobs"), func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		return os.Truncate(path, 100)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, s := range sessions {
+		branch.Do(t, "POST", "/v1/sessions/"+s+"/submit", nil)
+	}
+	testwait.For(t, "the alarm is in the tenant's audit log", func() bool {
+		return slices.ContainsFunc(home.Leaves(t), func(l appliancetest.Leaf) bool { return l.Action == "node.alarm" })
+	})
+	for tenant, want := range map[*appliancetest.Tenant]bool{home: true, other: false, n.Home: false} {
+		monitor := tenant.Key(t, access.Monitor)
+		if got := string(monitor.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body); strings.Contains(got, `"many_errors"`) != want {
+			t.Errorf("the status: %s", got)
+		}
+		page := employ(t, n, tenant, "Mona", access.Monitor).get(t, "/console/cluster").want(t, 200).page
+		if strings.Contains(page, "5 of 5 verifications") != want {
+			t.Errorf("System health: %s", page)
+		}
+		metrics := string(monitor.Do(t, "GET", "/metrics", nil).Want(t, 200).Body)
+		if strings.Contains(metrics, `gatehouse_anomaly{alarm="many_errors",tenant="`+home.ID+`"} 1`) != (tenant != other) {
+			t.Errorf("the metrics: %s", metrics)
+		}
+	}
+	n.Anonymous().Do(t, "GET", "/readyz", nil).Want(t, 200)
+}

@@ -1,0 +1,9 @@
+package ui
+
+import "time"
+
+// Alarm is an active anomaly alarm.
+type Alarm struct {
+	Title, Detail, Advice string
+	Since                 time.Time
+}
