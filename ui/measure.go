@@ -25,6 +25,9 @@ func (m Measure) Format(v float64) string {
 	case m == Shares:
 		return FormatShare(v, 1)
 	case m == Seconds:
+		if v > 0 && v < 0.1 {
+			return "<0.1 s"
+		}
 		size, name := timeUnit(v)
 		return trimmed(v/size, 1) + " " + name
 	}

@@ -24,11 +24,13 @@ type Link struct {
 // Overview is the page with the main figures of a range. It has only its filter if that was refused.
 type Overview struct {
 	ReportFilter
+	Alarms   []Alarm
 	Stats    []Stat
 	Volume   *Chart
 	Glances  []Glance
 	Rankings []Ranking
 	ByBranch *Table
+	MayStart bool // the user may start a verification
 }
 
 func (*Overview) template() string { return "overview" }

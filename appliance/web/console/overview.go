@@ -15,9 +15,12 @@ const topRows = 5
 
 func (v *requestContext) showOverview() error {
 	f, err := v.loadFigures()
-	p := &ui.Overview{ReportFilter: f.filter(overviewPath, "")}
+	p := &ui.Overview{ReportFilter: f.filter(overviewPath, ""), MayStart: v.mayOpen("openNewVerification")}
 	if err != nil {
 		return &formError{"Overview", p, err}
+	}
+	if p.Alarms, err = v.alarmViews(); err != nil {
+		return err
 	}
 	m := metrics()
 	p.Stats = f.stats(m.verifications, m.approvalRate, m.reviewRate, m.median, m.deadlineRate)

@@ -71,6 +71,11 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.get(t, "/console/overview?from=2026-03-02&to=2026-03-01").want(t, 400).has(t, `value="2026-03-02" required aria-invalid="true"`)
 	p.get(t, "/console/reports?zone=Berlin").want(t, 400).has(t, "Europe/Berlin")
 	p.get(t, "/console/reports?view=nothing").want(t, 404)
+	branch := employ(t, n, home, "Bea Meyer", access.Operator)
+	if page := branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page; strings.Contains(page, "Fraud") || strings.Contains(page, "Cost") {
+		t.Errorf("a branch sees suspicions or costs:\n%s", page)
+	}
+	branch.get(t, "/console/reports?view=cost").want(t, 404)
 
 	form := url.Values{"currency": {"EUR"}, "compute_hour": {"0"}, "storage_gb_month": {"0,023"}, "storage_months": {"60"}, "review_hour": {"1,200"}}
 	p.post(t, "/console/reports/tariff", form).want(t, 400).has(t, "Review, per hour: 1,200 can be read in two ways").has(t, `value="0,023"`)
