@@ -48,6 +48,8 @@ type Reports struct {
 	// see or set the prices.
 	NoTariff bool
 	Tariff   *Link
+
+	MayEvidence bool // the user may download the evidence for an ISO 27001 audit
 }
 
 func (*Reports) template() string { return "reports" }

@@ -184,7 +184,7 @@ func Signals() []Signal {
 		all = append(all, Signal{Name: n, Label: "Document: " + strings.TrimPrefix(n, "document.quality."), Picture: MRZSide})
 	}
 	for _, n := range face.QualityNames() {
-		all = append(all, Signal{Name: "selfie.quality." + n, Picture: Selfie})
+		all = append(all, Signal{Name: "selfie.quality." + n, Label: "Selfie: " + strings.ReplaceAll(n, "_", " "), Picture: Selfie})
 	}
 	return all
 }

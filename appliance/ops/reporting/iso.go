@@ -59,6 +59,7 @@ type Account struct {
 	State     string        `json:"state"`
 	Methods   []string      `json:"authentication"`
 	CreatedAt time.Time     `json:"created_at"`
+	RotatedAt time.Time     `json:"key_rotated_at,omitzero"`
 	EndedAt   time.Time     `json:"ended_at,omitzero"`
 }
 

@@ -183,7 +183,8 @@ func (s *Service) addClients(_ context.Context, c access.Caller, r *ISO) error {
 		rows, err := v.Clients(c.Tenant, "", math.MaxInt)
 		for _, row := range rows {
 			a := Account{Actor: Actor{row.Id, row.Name}, Roles: []access.Role{}, State: staff.IsActive, CreatedAt: timeFromNs(row.CreatedNs),
-				EndedAt: timeFromNs(row.RevokedNs), Methods: setKeys(map[string]bool{access.ByKey: len(row.Key) > 0, access.ByCertificate: len(row.Certificate) > 0})}
+				EndedAt: timeFromNs(row.RevokedNs), RotatedAt: timeFromNs(row.RotatedNs),
+				Methods: setKeys(map[string]bool{access.ByKey: len(row.Key) > 0, access.ByCertificate: len(row.Certificate) > 0})}
 			if row.RevokedNs != 0 {
 				a.State = "revoked"
 			}

@@ -109,7 +109,7 @@ func accountsTable(all []Account) document.Table {
 			methods = append(methods, names[m])
 		}
 		row := plain(a.String(), strings.Join(roles, "\n"), cmp.Or(strings.Join(methods, "\n"), "None"), formatDay(a.CreatedAt), words(a.State))
-		row[0].Note, row[4].Note = cmp.Or(a.Login, a.ID), formatDay(a.EndedAt)
+		row[0].Note, row[2].Note, row[4].Note = cmp.Or(a.Login, a.ID), prefixed("Replaced ", formatDay(a.RotatedAt)), formatDay(a.EndedAt)
 		t.Rows = append(t.Rows, row)
 	}
 	return t

@@ -113,7 +113,8 @@ func (s *Service) customer(c access.Caller, subject, session string) (Customer, 
 	out := Customer{Subject: subject, Reference: label.Reference, Identity: label.Identity, Source: label.Source, CreatedAt: timeFromNs(row.CreatedNs)}
 	err = s.Store.State.View(func(v *state.View) error {
 		person, _, err := v.PrimarySubject(row)
-		out.Linked, out.Relationship, out.RelationshipSince = v.LinkedSubjects(c.Tenant, subject), person.GetRelationship(), timeFromNs(person.GetRelationshipNs())
+		out.Linked = v.LinkedSubjects(c.Tenant, subject)
+		out.Relationship, out.RelationshipSince = person.GetRelationship(), timeFromNs(person.GetRelationshipNs())
 		return err
 	})
 	return out, err

@@ -100,7 +100,8 @@ func (r *KYC) overview() []document.Block {
 		return []document.Block{t}
 	}
 	return []document.Block{document.Paragraph(fmt.Sprintf("The newest %d of %d sessions, and the one that the identity is from, are shown in full. "+
-		"The others lack pictures, passed checks and the list of their audit events: the report of each session has them.", maxFullSessions, len(r.Sessions))), t}
+		"The others lack pictures, passed checks and the list of their audit events: the report of each session has them.",
+		maxFullSessions, len(r.Sessions))), t}
 }
 
 func (s *Screening) blocks() []document.Block {

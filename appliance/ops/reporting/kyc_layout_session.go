@@ -260,7 +260,8 @@ func screeningBlocks(r *screening.Result) (blocks []document.Block) {
 	for _, h := range r.Hits {
 		status := hitStatus(&h)
 		status.Note = prefixed("Found by ongoing monitoring on ", formatDay(h.MonitoredAt))
-		t.Rows = append(t.Rows, []document.Text{entryText(h.Name, h.Category, h.List, h.Entry, h.Version), document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
+		t.Rows = append(t.Rows, []document.Text{entryText(h.Name, h.Category, h.List, h.Entry, h.Version),
+			document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
 	}
 	return append(blocks, t)
 }

@@ -92,8 +92,8 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 			MRZ    *struct{ Lines []string }
 			Fields map[string]document.Field
 		}
-		Likeness *measurement.SearchResult
-		Print    []measurement.PrintedField
+		Search *measurement.SearchResult `json:"likeness"`
+		Print  []measurement.PrintedField
 	}
 	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, &detail); err != nil {
 		return records.DamagedError(err, "the result of session "+row.Id)
@@ -104,7 +104,7 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 			x.Document.MRZ = read.MRZ.Lines
 		}
 	}
-	if x.FaceSearch = detail.Likeness; x.FaceSearch == nil {
+	if x.FaceSearch = detail.Search; x.FaceSearch == nil {
 		return nil
 	}
 	return s.Store.DropRemovedCandidates(row.Tenant, x.FaceSearch)
