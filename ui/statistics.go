@@ -2,14 +2,14 @@ package ui
 
 // ReportFilter selects the range and the branch of the overview and of the reports.
 type ReportFilter struct {
-	Path, View      string // of the page that the form reloads
-	From, To, Zone  string // as typed
-	Presets         []Link
-	Branches        []Option
-	Range, Compared string // name the range and the previous period
-	Notice          string // says which part of the range was not counted
-	Export          string // address of the CSV file
-	Trouble         *Trouble
+	Path, View         string // of the page that the form reloads
+	From, To, TimeZone string // as typed
+	Presets            []Link
+	Branches           []Option
+	Range, Compared    string // name the range and the previous period
+	Notice             string // says which part of the range was not counted
+	Export             string // address of the CSV file
+	Trouble            *Trouble
 }
 
 // SetError sets the error to show beside the filter.

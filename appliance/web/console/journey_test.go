@@ -112,6 +112,11 @@ func TestWithoutScript(t *testing.T) {
 	t.Run("upload, blocklist and export", func(t *testing.T) { dailyTasks(t, p, home) })
 	t.Run("retention", func(t *testing.T) { retention(t, p, home, id.WithKind(id.Session, cases[3])) })
 	t.Run("rules and settings", func(t *testing.T) { policies(t, p, home) })
+	t.Run("tariff", func(t *testing.T) {
+		p.post(t, "/console/reports/tariff", url.Values{"currency": {"EUR"}, "compute_hour": {"0,4"}, "storage_gb_month": {"0.05"},
+			"storage_months": {"60"}, "review_hour": {"45"}}).want(t, 303)
+		p.get(t, "/console/reports?view=cost").want(t, 200).has(t, "Shares of the cost")
+	})
 	t.Run("personal data after a while", func(t *testing.T) {
 		p.node.Clock.Advance(12 * codeTime) // long enough to need step-up authentication
 		picture := session + "/pictures/selfie?purpose=support"

@@ -72,7 +72,8 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.get(t, "/console/reports?zone=Berlin").want(t, 400).has(t, "Europe/Berlin")
 	p.get(t, "/console/reports?view=nothing").want(t, 404)
 	branch := employ(t, n, home, "Bea Meyer", access.Operator)
-	if page := branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page; strings.Contains(page, "Fraud") || strings.Contains(page, "Cost") {
+	page := branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page
+	if strings.Contains(page, "Fraud") || strings.Contains(page, "Cost") {
 		t.Errorf("a branch sees suspicions or costs:\n%s", page)
 	}
 	branch.get(t, "/console/reports?view=cost").want(t, 404)

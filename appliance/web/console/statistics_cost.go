@@ -91,7 +91,8 @@ func costStats(f *figures, now, before *cost.Estimate) []ui.Stat {
 func costRankings(e *cost.Estimate) []ui.Ranking {
 	shares := ui.Ranking{Title: "Shares of the cost", Colour: blue}
 	for _, part := range e.Parts {
-		shares.Rows = append(shares.Rows, ui.RankedRow{Name: wording.Capitalise(part.Name), Value: ui.Shares.Format(part.Share), Width: barWidth(part.Share, 1)})
+		shares.Rows = append(shares.Rows,
+			ui.RankedRow{Name: wording.Capitalise(part.Name), Value: ui.Shares.Format(part.Share), Width: barWidth(part.Share, 1)})
 	}
 	comparison := ui.Ranking{Title: "Comparison", Unit: "Per verification", Colour: grey, Empty: "The tariff has no price per check to compare with."}
 	if e.Comparison != nil {
@@ -127,7 +128,8 @@ func (v *requestContext) tariffPage(values url.Values) *ui.Tariff {
 		{Name: "compute_hour", Label: "Compute, per hour", Mode: "decimal",
 			Hint: "One hour in which a worker verifies. To include idle time, divide the servers' cost by the hours that they are busy."},
 		{Name: "storage_gb_month", Label: "Storage, per GB and month", Mode: "decimal", Hint: "One GB of evidence, with its replicas and backups."},
-		{Name: "storage_months", Label: "Months of storage", Mode: "numeric", Hint: "For how long evidence is kept. A verification bears the cost of all of them."},
+		{Name: "storage_months", Label: "Months of storage", Mode: "numeric",
+			Hint: "For how long evidence is kept. A verification bears the cost of all of them."},
 		{Name: "review_hour", Label: "Review, per hour", Mode: "decimal", Hint: "One hour of a reviewer. It is charged for the time that a case is held."},
 		{Name: "price_per_check", Label: "Price per check", Mode: "decimal", Hint: "Optional: a price to compare with, such as a provider's.", Optional: true},
 	}}

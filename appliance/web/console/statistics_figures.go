@@ -154,7 +154,7 @@ func (f *figures) plot(title, empty string, measure ui.Measure) ui.Plot {
 		slot := ui.Slot{Short: start.Format("2 Jan"), Name: start.Format("2 Jan 2006") + " – " + last.Format("2 Jan 2006")}
 		switch f.Query.Bucket {
 		case statistics.Hour:
-			slot.Name = start.Format("2 Jan, 15:04 MST") // the zone tells apart the hour that repeats in autumn
+			slot.Name = start.Format("2 Jan, 15:04 MST") // the time zone tells apart the hour that repeats in autumn
 			if f.Query.From == f.Query.To || start.Hour() > 0 {
 				slot.Short = start.Format("15:04")
 			}

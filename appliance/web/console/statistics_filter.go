@@ -18,8 +18,8 @@ import (
 const (
 	overviewPath = "/console/overview"
 	reportsPage  = "/console/reports"
-	// zoneCookie holds the browser's time zone. The script sets it.
-	zoneCookie = "__Host-zone"
+	// timeZoneCookie holds the browser's time zone. The script sets it.
+	timeZoneCookie = "__Host-zone"
 )
 
 // preset is a range that ends today.
@@ -41,7 +41,7 @@ func (p preset) dates(now time.Time) (from, to string) {
 // figures holds the statistics that a page shows, and what the page needs to describe them and link to others.
 type figures struct {
 	*statistics.Report
-	now    time.Time  // in the report's zone
+	now    time.Time  // in the report's time zone
 	chosen url.Values // the parameters that links pass on
 }
 
@@ -54,9 +54,9 @@ func (v *requestContext) loadFigures() (*figures, error) {
 			f.chosen.Set(name, value)
 		}
 	}
-	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.browserZone()), Branch: in.Get("branch")}
-	if zone, err := time.LoadLocation(q.Zone); err == nil { // if not, Report says what is wrong
-		f.now = f.now.In(zone)
+	q := statistics.Query{From: in.Get("from"), To: in.Get("to"), Zone: cmp.Or(in.Get("zone"), v.browserTimeZone()), Branch: in.Get("branch")}
+	if location, err := time.LoadLocation(q.Zone); err == nil { // if not, Report says what is wrong
+		f.now = f.now.In(location)
 	}
 	for _, p := range presets() {
 		if in.Get("days") == strconv.Itoa(p.days) {
@@ -70,9 +70,9 @@ func (v *requestContext) loadFigures() (*figures, error) {
 	return f, err
 }
 
-// browserZone returns the browser's time zone, or UTC if it has sent none that the node knows.
-func (v *requestContext) browserZone() string {
-	if c, err := v.r.Cookie(zoneCookie); err == nil && c.Value != "" && c.Value != "Local" {
+// browserTimeZone returns the browser's time zone, or UTC if it has sent none that the node knows.
+func (v *requestContext) browserTimeZone() string {
+	if c, err := v.r.Cookie(timeZoneCookie); err == nil && c.Value != "" && c.Value != "Local" {
 		if _, err := time.LoadLocation(c.Value); err == nil {
 			return c.Value
 		}
@@ -95,7 +95,7 @@ func (f *figures) address(path string, changes ...string) string {
 // filter returns the form that selects other figures for the same page.
 func (f *figures) filter(path, view string) ui.ReportFilter {
 	q := f.Query
-	out := ui.ReportFilter{Path: path, View: view, From: q.From, To: q.To, Zone: q.Zone, Notice: toSentence(f.Notice)}
+	out := ui.ReportFilter{Path: path, View: view, From: q.From, To: q.To, TimeZone: q.Zone, Notice: toSentence(f.Notice)}
 	for _, p := range presets() {
 		from, to := p.dates(f.now)
 		out.Presets = append(out.Presets, ui.Link{Text: p.name, Here: from == q.From && to == q.To,
