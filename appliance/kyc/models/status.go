@@ -175,7 +175,7 @@ func (s *Service) nextStep(now snapshot) advice {
 		return now.nextAfterPromotion()
 	case now.Proposal != nil:
 		return advice{"another platform administrator approves the proposal, or anyone drops it",
-			"'gatehouse models " + now.Proposal.Step + "' or 'gatehouse models withdraw'", "see “A step is pending”"}
+			"'gatehouse models " + now.Proposal.Step + "' or 'gatehouse models withdraw'", "see “A step awaits four-eyes approval”"}
 	}
 	switch lacking, _ := s.nodesWithout(now.Other); {
 	case len(lacking) > 0:

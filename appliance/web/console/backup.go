@@ -65,7 +65,7 @@ func backupView(s archiver.Status, second bool, now time.Time) ui.Backup {
 		add(s.KeysProblem, "Erased people could be restored from old key copies. Let the nodes delete in the key folder, or run gatehouse backup prune.")
 	}
 	if alone.DrillOverdue(now) {
-		add("The weekly restore drill is overdue.", "Check that a node has room for a copy of the state, and look for backup.drill in the system’s audit log.")
+		add("The weekly restore drill is overdue.", "Check that a node has room to restore the state, and look for backup.drill in the system’s audit log.")
 	}
 	switch {
 	case s.Problem != "":
@@ -84,7 +84,7 @@ func backupView(s archiver.Status, second bool, now time.Time) ui.Backup {
 // error's text.
 func backupAdvice(failure string) string {
 	for _, known := range [][2]string{
-		{"a drill has failed", "The node writes a new copy and repeats the drill. Run gatehouse backup verify, delete the files that it names, and back up now."},
+		{"a drill has failed", "The node repeats it with a new copy. Run gatehouse backup verify, delete the files that it names, and back up now."},
 		{"there is no backup archive", "Mount the folder on every node. The backup then continues by itself."},
 		{"holds changes that this cluster does not have", "The nodes were rolled back. Restore to get the changes back, or move the backup to new folders."},
 		{"has taken it over", "A restored cluster writes to this backup. Stop the cluster that clients do not use, or move this backup to new folders."},

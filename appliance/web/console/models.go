@@ -134,7 +134,7 @@ func (v *requestContext) showPromotion() error {
 	p := &ui.Promotion{Form: newForm(), Pack: s.Other.GetName(), Revision: revision, Proposal: v.modelProposalView(s)}
 	for _, t := range tenants {
 		one := ui.TenantDryRun{Name: t.Name, ID: t.Tenant, Before: t.Before.Pack, After: t.After.Pack, Faces: t.Faces, FacesLeft: t.FacesLeft,
-			Figures: modelFiguresView("Decisions of "+t.Tenant, t.Evidence), Thresholds: []ui.Comparison{
+			Figures: modelFiguresView("Decisions with the new pack", t.Evidence), Thresholds: []ui.Comparison{
 				compareThresholds("Match", "FMR", t.Before.Match, t.After.Match),
 				compareThresholds("Other person", "FMR", t.Before.OtherPerson, t.After.OtherPerson),
 				compareThresholds("Search", "FPIR", t.Before.Search, t.After.Search),

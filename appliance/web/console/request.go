@@ -108,6 +108,9 @@ func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 		return s, nil
 	}
 	s.Who, s.Test = v.userName(), v.who.Test != ""
+	if s.Who == v.who.Client { // a sealed node cannot decrypt the name
+		s.Who = "Your account"
+	}
 	if p, err := v.Policies.Active(v.who.Tenant); err == nil { // on error, show the page without branding
 		if b := p.Settings.Branding; b.Name != "" || b.Colour != "" {
 			s.Brand = &ui.Brand{Name: b.Name, Colour: b.Colour}

@@ -63,7 +63,8 @@ func TestUploadMistakes(t *testing.T) {
 		t.Error("a part of the consent is preselected")
 	}
 	for _, c := range []struct{ change, marked []string }{
-		{[]string{"document_front", "a letter", "document_back", string(e.Document[:300]), "selfie", ""}, []string{"document_front", "document_back", "selfie"}},
+		{[]string{"document_front", "a letter", "document_back", string(e.Document[:300]), "selfie", ""},
+			[]string{"document_front", "document_back", "selfie"}},
 		{[]string{"consent", "", "consent.channel", "", "consent.when", ""}, []string{"consent", "consent.channel", "consent.when"}},
 		{[]string{"consent.given_at", "2200-01-01"}, []string{"consent.given_at"}},
 		{[]string{"consent.when", "now"}, []string{"consent.given_at"}},
@@ -108,7 +109,8 @@ func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	p.get(t, at).want(t, 200).has(t, "<h2>Approved</h2>")
 
 	const add = "/console/blocklist/new"
-	for _, bad := range []map[string]string{{"reason": "x"}, {"reason": "x", "from": nothing()["subject"]}, {"from": session}, {"reason": "x", "face": "a letter"}} {
+	for _, bad := range []map[string]string{{"reason": "x"}, {"reason": "x", "from": nothing()["subject"]}, {"from": session},
+		{"reason": "x", "face": "a letter"}} {
 		bad["key"] = "k"
 		p.upload(t, "POST", add, uploadForm(t, bad)).want(t, 400).has(t, `class="error"`)
 	}
@@ -135,7 +137,8 @@ func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	const export = "/console/sessions/export"
 	p.post(t, export, nil).want(t, 400)
 	p.post(t, export, url.Values{"purpose": {"audit"}, "after": {"2026-02-01"}, "before": {"2026-01-01"}}).want(t, 400)
-	r := csv.NewReader(strings.NewReader(p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"approved"}, "separator": {"semicolon"}}).want(t, 200).page))
+	file := p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"approved"}, "separator": {"semicolon"}}).want(t, 200).page
+	r := csv.NewReader(strings.NewReader(file))
 	r.Comma = ';'
 	rows, err := r.ReadAll()
 	if err != nil || len(rows) != 2 || rows[1][0] != session || rows[1][2] != "'=K-1 <b>" || rows[1][10] != "2025-03-02T00:00:00Z" || rows[1][11] != "paper" {
@@ -225,7 +228,8 @@ func TestUploadAndBlock(t *testing.T) {
 	p.get(t, "/console/retention?until=2100-01-01").want(t, 200)
 
 	n.Clock.Advance(12 * codeTime) // long enough to need step-up authentication
-	if strings.Contains(p.get(t, "/console/blocklist").want(t, 200).has(t, "Show reasons").page, "Police") {
+	page := p.get(t, "/console/blocklist").want(t, 200).has(t, "Show reasons").page
+	if strings.Contains(page, "Police") || strings.Contains(page, "Opened acc") {
 		t.Error("a reason is shown without recent authentication")
 	}
 	p.get(t, "/console/blocklist?reasons=yes").want(t, 403)
