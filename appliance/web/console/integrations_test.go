@@ -210,7 +210,7 @@ func webhooks(t *testing.T, p *person) {
 	testwait.For(t, "the failure is shown", shows("Failed, 503"))
 	testwait.For(t, "the pauses are used up", func() bool {
 		p.post(t, at+"/retry", nil).want(t, 303)
-		return shows(`<td class="number">5</td>`)()
+		return shows(`<td class="number">6</td>`)()
 	})
 	n.Clock.Advance(25 * time.Hour)
 	p = employ(t, n, n.Home, "Eve Adams", access.TenantAdmin)
