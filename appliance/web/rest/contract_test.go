@@ -199,7 +199,8 @@ func TestExamples(t *testing.T) {
 	send(admin, "changeUser", map[string]string{"user": user}).Want(t, 200)
 	send(admin, "setProvider", nil).Want(t, 200)
 	send(admin, "checkProvider", nil).Want(t, 200) // its host is not on the node's allowlist
-	send(admin, "rotateClientKey", map[string]string{"client": n.Home.NewKey(t, access.Monitor).ID}).Want(t, 201)
+	rotated := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"rotated","roles":["monitor"]}`)).Want(t, 201).Text(t, "client.id")
+	send(admin, "rotateClientKey", map[string]string{"client": rotated}).Want(t, 201)
 	send(admin, "inviteNode", nil).Want(t, 201)
 	send(admin, "transferLeadership", nil).Refused(t, "cluster-state") // the cluster has one node
 	self := admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
