@@ -3,6 +3,7 @@ package appliance
 import (
 	"fmt"
 	"net"
+	"net/url"
 	"path/filepath"
 	"slices"
 
@@ -45,6 +46,26 @@ func (n *Node) advertisedAPI() (address string, certificate []byte) {
 		}
 	}
 	return "", nil
+}
+
+// apiEndpoint returns the API's URL and the certificate to trust, for somebody who has opened the console at host.
+// It names the API by that host if the certificate covers it, because that name is known to work.
+func (n *Node) apiEndpoint(host string) (address string, trusted []byte, err error) {
+	served, err := n.cert.Get(nil)
+	if err != nil {
+		return "", nil, err
+	}
+	name := (&url.URL{Host: host}).Hostname()
+	address = "https://" + host
+	if n.console != nil { // the console has a port of its own
+		address = "https://" + net.JoinHostPort(name, fmt.Sprint(n.api.Addr().Port))
+	}
+	elsewhere := n.console != nil && !n.api.ListensOnAll()
+	if own, _ := n.advertisedAPI(); own != "" && (elsewhere || served.Leaf.VerifyHostname(name) != nil) {
+		address = own
+	}
+	// The end of the chain is the bank's CA if the certificate file has it, and that outlives a renewal.
+	return address, served.Certificate[len(served.Certificate)-1], nil
 }
 
 // hostOf returns the host of a HOST:PORT address, or "" if the address is malformed.

@@ -413,7 +413,7 @@ func (n *Node) openAPI() error {
 	if !n.seal.Sealed() {
 		n.faces.Load()
 	}
-	handlers, err := gate.New(gate.Config{Profile: n.clientProfile, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
+	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
 		Admin: admin.New(admin.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Name: n.Name, Distributor: n.distributor,

@@ -42,7 +42,8 @@ func TestUsersOfANode(t *testing.T) {
 	if o := s.as(t, "admin", append(set[:len(set)-1:len(set)-1], "kyc=platform_admin")...); o.code != 3 || !strings.Contains(o.stderr, "platform_admin") {
 		t.Errorf("%+v", o)
 	}
-	p := does[api.Provider](t, s, "admin", append(set, "--scope", "profile allatclaims", "--scope", "email", "--form-post", "--name", "Bank", "--claim", "roles")...)
+	p := does[api.Provider](t, s, "admin", append(set, "--scope", "profile allatclaims", "--scope", "email",
+		"--form-post", "--name", "Bank", "--claim", "roles")...)
 	if strings.Join(*p.Scopes, " ") != "openid profile allatclaims email" || !*p.FormPost || p.Name != "Bank" || p.Claim != "roles" {
 		t.Errorf("%+v", p)
 	}

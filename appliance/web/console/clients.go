@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
 	"mime"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"unicode"
 
 	"gatehouse/appliance/account/admin"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -139,6 +141,28 @@ func (v *requestContext) revokeClient(p *ui.ClientDetail, _ *proposal.Idempotenc
 	return v.redirect(clientsPath, "done", "client-revoked")
 }
 
+// clientProfile returns the profile of a key, with the nodes that a client can fail over to.
+func (v *requestContext) clientProfile(key string) (*api.Profile, error) {
+	encode := func(der []byte) string {
+		return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+	}
+	address, trusted, err := v.Endpoint(v.r.Host)
+	if err != nil {
+		return nil, err
+	}
+	o, err := v.Members.Overview()
+	if err != nil {
+		return nil, err
+	}
+	p := &api.Profile{Server: address, CA: encode(trusted), Key: key}
+	for _, m := range o.Members {
+		if len(o.Members) > 1 && m.Report.API != "" {
+			p.Nodes = append(p.Nodes, api.ProfileNode{Server: m.Report.API, Certificate: encode(m.Report.APICertificate)})
+		}
+	}
+	return p, nil
+}
+
 // downloadProfile wraps a key in a profile. The node has only the key's hash, so the key comes from the page that
 // showed it, and no later page can offer the download.
 func (v *requestContext) downloadProfile() error {
@@ -153,11 +177,10 @@ func (v *requestContext) downloadProfile() error {
 	if hash, err := access.HashKey(key); err != nil || !state.KeyWorks(row, hash, v.Now().UnixNano()) {
 		return problem.New(problem.BadValue, "this key does not work any more").WithAdvice("rotate the client's key to get a new profile")
 	}
-	profile, err := v.Profile(v.r.Host)
+	profile, err := v.clientProfile(key)
 	if err != nil {
 		return err
 	}
-	profile.Key = key
 	b, err := json.MarshalIndent(profile, "", "  ")
 	if err != nil {
 		return err

@@ -33,7 +33,8 @@ func (v *requestContext) connectorsPage() (*ui.Connectors, error) {
 		p.Waiting, p.Proposed = true, w.Number
 	}
 	for _, c := range all {
-		one := ui.Connector{Name: c.Name, Active: c.Active != nil, Secrets: c.Secrets, Failures: c.Streak.Failures, FailedAt: c.Streak.At, Error: c.Streak.Error}
+		one := ui.Connector{Name: c.Name, Active: c.Active != nil, Secrets: c.Secrets, Failures: c.Streak.Failures,
+			FailedAt: c.Streak.At, Error: c.Streak.Error}
 		if one.Active {
 			one.Address, one.Send = withoutQuery(c.Active.URL), strings.ReplaceAll(strings.Join(c.Active.Send, ", "), "_", " ")
 		}

@@ -56,8 +56,6 @@ type Config struct {
 	Receive func(http.ResponseWriter, *http.Request, access.Caller, ...string) (*screening.Upload, map[string]string, error)
 	// ReceivePack imports the model pack in a multipart form, under an idempotency key.
 	ReceivePack func(http.ResponseWriter, *http.Request, access.Caller, *string) error
-	// Profile returns a client's profile without a key, for somebody who has opened the console at host.
-	Profile func(host string) (api.Profile, error)
 	// ReceiveForm reads a form with pictures into memory, until the caller releases it. most holds the size limits
 	// of its fields.
 	ReceiveForm func(w http.ResponseWriter, r *http.Request, most map[string]int) (in map[string][]byte, release func(), err error)
@@ -65,6 +63,8 @@ type Config struct {
 	ParseSession func(api.SessionRequest, time.Time) (session.Request, error)
 	// ExportSessions streams the sessions that match a query as CSV, within the limit on concurrent exports.
 	ExportSessions func(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, separator rune) error
+	// Endpoint returns the API's URL and the certificate to trust (DER), for somebody who has opened the console at host.
+	Endpoint func(host string) (address string, trusted []byte, err error)
 	// ScreenFile screens the file of a form and streams the result, as the API does.
 	ScreenFile func(http.ResponseWriter, *http.Request, access.Caller) error
 	// ExportSubject responds with the archive of a person's data, as the API does.

@@ -101,7 +101,8 @@ func apiClients(t *testing.T, p *person) {
 
 	download := p.post(t, at+"/profile", url.Values{"secret": {key}}).want(t, 200)
 	var profile api.Profile
-	if err := json.Unmarshal([]byte(download.page), &profile); err != nil || !strings.Contains(download.header.Get("Content-Disposition"), "zweigstelle-17.json") {
+	if err := json.Unmarshal([]byte(download.page), &profile); err != nil ||
+		!strings.Contains(download.header.Get("Content-Disposition"), "zweigstelle-17.json") {
 		t.Fatalf("%v, %v", err, download.header)
 	}
 	branch, err := client.New(client.Config{Server: profile.Server, CA: []byte(profile.CA), Key: profile.Key})

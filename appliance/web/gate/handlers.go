@@ -6,7 +6,6 @@ package gate
 import (
 	"net/http"
 
-	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/console"
 	"gatehouse/appliance/web/rest"
@@ -17,8 +16,8 @@ type Config struct {
 	rest.Config
 	// Rate and Concurrent limit a client's requests per second and its concurrent requests.
 	Rate, Concurrent int
-	// Profile returns a client's profile without a key; see console.Config.
-	Profile func(host string) (api.Profile, error)
+	// Endpoint tells the console where clients reach the API; see console.Config.
+	Endpoint func(host string) (address string, trusted []byte, err error)
 }
 
 // Handlers holds the HTTP handlers, which share one gate. Both serves all routes; API and Console serve only
@@ -34,7 +33,7 @@ func New(c Config) (*Handlers, error) {
 	}
 	pages, err := console.New(console.Config{
 		Services: c.Services, Engine: c.Engine, Admin: c.Admin, AuditLog: c.AuditLog, Members: c.Members, Staff: c.Staff,
-		State: c.Sources.State, Anomalies: c.Sources.Anomalies, Log: c.Log, Now: c.Now, Webhooks: c.Webhooks, Profile: c.Profile,
+		State: c.Sources.State, Anomalies: c.Sources.Anomalies, Log: c.Log, Now: c.Now, Webhooks: c.Webhooks, Endpoint: c.Endpoint,
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
 		ScreenFile: server.ServeFileScreening, ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
 		ReceiveForm: server.ReceiveForm, ParseSession: rest.ParseSessionRequest, ExportSessions: server.SendSessionExport, Backup: c.Backup,
