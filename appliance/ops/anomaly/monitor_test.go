@@ -68,7 +68,7 @@ func TestDetection(t *testing.T) {
 		{"80 % rejections", watch.ManyRejections, func(m *mix) { m.rejected = 0.8 }, time.Minute},
 		{"25 % rejections", watch.ManyRejections, func(m *mix) { m.rejected = 0.25 }, 20 * time.Minute},
 		{"tenfold volume", watch.VolumeHigh, func(m *mix) { m.volume = 10 }, 2 * time.Minute},
-		{"threefold volume", watch.VolumeHigh, func(m *mix) { m.volume = 3 }, 10 * time.Minute},
+		{"threefold volume", watch.VolumeHigh, func(m *mix) { m.volume = 3 }, 20 * time.Minute},
 		{"no volume", watch.VolumeLow, func(m *mix) { m.volume = 0 }, 3 * time.Minute},
 	} {
 		for _, perHour := range []float64{600, 6000} {

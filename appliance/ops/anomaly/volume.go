@@ -110,14 +110,18 @@ func (b *baseline) judge(recent []window, usual, factors [windowCount]float64, b
 	if !b.known {
 		return finding{}
 	}
+	lasts := true // the last quarter of an hour is over the hour's limit, so that an hour that is past raises no alarm
 	for i, w := range recent {
 		count, expected := volume(w.Totals), usual[i]*float64(w.length)/float64(quarter)
 		over, enough := compare(count, expected*factors[i])
-		if certain := over && enough && countSurprise(count, expected*factors[i]) >= minSurprise; certain || over && i == hourWindow {
+		if certain := over && enough && lasts && countSurprise(count, expected*factors[i]) >= minSurprise; certain || over && i == hourWindow {
 			return finding{true, certain, fmt.Sprintf("%.0f verifications %v; %s %.0f are usual at this time of the week", count, w, bound, expected)}
 		}
-		if unusual, _ := compare(count, expected); i == quarterWindow && !unusual {
-			break // it is normal again, whatever the hour held
+		if i == quarterWindow {
+			if unusual, _ := compare(count, expected); !unusual {
+				break // it is normal again, whatever the hour held
+			}
+			lasts, _ = compare(count, expected*factors[hourWindow])
 		}
 	}
 	return finding{}

@@ -20,6 +20,7 @@ func TestWithoutScript(t *testing.T) {
 	cases := []string{specimen(t, home), specimen(t, home), specimen(t, home), specimen(t, home)}
 	p := employ(t, n, home, "Anna Meyer", access.Roles()[1:]...)
 	at := "/console/cases/"
+	p.post(t, "/console/queue", url.Values{"text": {cases[0]}}).want(t, 200)
 	taken := p.post(t, at+"next", nil).want(t, 303).header.Get("Location")
 	if taken != at+cases[0] {
 		t.Errorf("the next case is %s, not %s", taken, cases[0])
