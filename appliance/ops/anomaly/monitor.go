@@ -60,9 +60,9 @@ type finding struct {
 
 // Monitor holds the active alarms. Check must not be called concurrently; the other methods are safe for concurrent use.
 type Monitor struct {
-	c     Config
-	zones []*time.Location
-	usual map[string]*baseline
+	c         Config
+	locations []*time.Location
+	usual     map[string]*baseline
 
 	mu      sync.Mutex
 	active  map[alarmKey]Alarm
@@ -72,7 +72,7 @@ type Monitor struct {
 
 // New returns a Monitor without alarms.
 func New(c Config) *Monitor {
-	return &Monitor{c: c, zones: summerTimeZones(), active: map[alarmKey]Alarm{}}
+	return &Monitor{c: c, locations: summerTimeRegions(), active: map[alarmKey]Alarm{}}
 }
 
 // Check applies all rules to the latest figures. A tenant whose figures cannot be read keeps its alarms.
@@ -105,7 +105,7 @@ func (m *Monitor) Check() error {
 func (m *Monitor) checkTenant(tenant string, recent []window, now time.Time) (b *baseline, err error) {
 	at := now.Truncate(quarter)
 	if b = m.usual[tenant]; b == nil || !b.at.Equal(at) {
-		if b, err = readBaseline(m.c.Counters, tenant, at, slackAt(at, m.zones)); err != nil {
+		if b, err = readBaseline(m.c.Counters, tenant, at, slackAt(at, m.locations)); err != nil {
 			return nil, err
 		}
 	}

@@ -37,13 +37,13 @@ type baseline struct {
 
 func volume(t statistics.Totals) float64 { return float64(t.Verifications + t.Failed) }
 
-// summerTimeZones returns a zone for each region that changes its clocks on its own dates. Package statistics
+// summerTimeRegions returns a location for each region that changes its clocks on its own dates. Package statistics
 // embeds their database.
-func summerTimeZones() (all []*time.Location) {
+func summerTimeRegions() (all []*time.Location) {
 	for _, name := range []string{"Europe/Berlin", "America/New_York", "America/Santiago", "Australia/Sydney", "Pacific/Auckland",
 		"Africa/Cairo", "Africa/Casablanca", "Asia/Jerusalem"} {
-		if zone, err := time.LoadLocation(name); err == nil {
-			all = append(all, zone)
+		if location, err := time.LoadLocation(name); err == nil {
+			all = append(all, location)
 		}
 	}
 	return all
@@ -51,10 +51,10 @@ func summerTimeZones() (all []*time.Location) {
 
 // slackAt returns by how much "the same time" is widened in both directions. A tenant has no time zone, so it is
 // an hour until the usual volume has caught up with any region's change to or from summer time.
-func slackAt(now time.Time, zones []*time.Location) time.Duration {
-	for _, zone := range zones {
-		_, offset := now.In(zone).Zone()
-		if _, before := now.Add(-minWeeks*week - day).In(zone).Zone(); before != offset {
+func slackAt(now time.Time, locations []*time.Location) time.Duration {
+	for _, location := range locations {
+		_, offset := now.In(location).Zone()
+		if _, before := now.Add(-minWeeks*week - day).In(location).Zone(); before != offset {
 			return time.Hour
 		}
 	}

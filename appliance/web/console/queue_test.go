@@ -131,7 +131,8 @@ func TestQueueSearchAndDecided(t *testing.T) {
 
 	name := find(t, want(anna.get(t, "/console/queue?branch=Old+Town"), second), `data-row><bdi>([^<]+)`)
 	want(anna.get(t, "/console/queue?branch=(none)"), first)
-	if to := anna.post(t, "/console/queue", url.Values{"text": {" "}, "priority": {"2"}}).want(t, 303).header.Get("Location"); to != "/console/queue?priority=2" {
+	to := anna.post(t, "/console/queue", url.Values{"text": {" "}, "priority": {"2"}}).want(t, 303).header.Get("Location")
+	if to != "/console/queue?priority=2" {
 		t.Errorf("the filters lead to %s", to)
 	}
 	testwait.For(t, "the search index is built", func() bool {
