@@ -71,7 +71,8 @@ func fillReasons(p *ui.Reports, f *figures) error {
 	p.Stats = f.stats(m.approvalRate, m.reviewRate, m.rejectionRate, m.retakeRate)
 	if !f.Restricted {
 		p.Rankings = []ui.Ranking{
-			rank(ui.Ranking{Title: "Review reasons", Unit: "Cases", Colour: amber, Empty: noReviews}, now.ReviewReasons, before.ReviewReasons, review.ShortReason),
+			rank(ui.Ranking{Title: "Review reasons", Unit: "Cases", Colour: amber, Empty: noReviews},
+				now.ReviewReasons, before.ReviewReasons, review.ShortReason),
 			rank(ui.Ranking{Title: "Automatic rejections", Unit: "Verifications", Colour: red, Empty: "The rules rejected nobody in this range."},
 				now.RejectionReasons, before.RejectionReasons, review.ShortReason),
 			rank(ui.Ranking{Title: "Rejections by reviewers", Unit: "Cases", Colour: red, Empty: "Reviewers rejected nobody in this range."},
@@ -79,7 +80,8 @@ func fillReasons(p *ui.Reports, f *figures) error {
 		}
 	}
 	p.Rankings = append(p.Rankings,
-		rank(ui.Ranking{Title: "Retake reasons", Unit: "Pictures", Colour: grey, Empty: noRetakes}, now.RetakeReasons, before.RetakeReasons, wording.RetakeReason),
+		rank(ui.Ranking{Title: "Retake reasons", Unit: "Pictures", Colour: grey, Empty: noRetakes},
+			now.RetakeReasons, before.RetakeReasons, wording.RetakeReason),
 		rank(ui.Ranking{Title: "Failures", Unit: "Sessions", Colour: grey, Empty: "No session failed in this range."},
 			now.FailureReasons, before.FailureReasons, wording.RetakeReason))
 	p.Method = "A verification can have several reasons, and counts once for each."
