@@ -242,7 +242,7 @@ func (k Kind) Advice() string {
 	case VolumeLow:
 		return "Unless it is a holiday, check the systems that send verifications, their keys, and the network."
 	case LoadHigh:
-		return "Bring back any node that is away, and postpone batches. If it recurs, add processors or a GPU: 'gatehouse capacity' says how many."
+		return "Bring back any node that is away, and postpone batches. If it recurs, add CPUs or a GPU: 'gatehouse capacity' names the limit."
 	}
 	return ""
 }
