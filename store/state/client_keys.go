@@ -96,12 +96,11 @@ func (a *applier) rotateClientKey(p *command.RotateClientKey) error {
 
 // mergeClientKeys gives a restored client its newest keys, so that a key that was replaced since does not work again.
 func (h *restoreMerger) mergeClientKeys(then, now *command.Client) error {
-	if now.RotatedNs == 0 {
+	sameKey := func(a, b *command.OldKey) bool { return bytes.Equal(a.Key, b.Key) && a.UntilNs == b.UntilNs }
+	if now.RotatedNs == 0 || bytes.Equal(then.Key, now.Key) && slices.EqualFunc(then.OldKeys, now.OldKeys, sameKey) {
 		return nil
 	}
-	if !bytes.Equal(then.Key, now.Key) {
-		h.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced later, and the newest key works. Check who has it.")
-	}
+	h.report.add(clientKept, then.Tenant, then.Id, "The client's key was replaced, or its overlap ended, later. Its newest key works: check who has it.")
 	a := h.newApplier(then.Tenant)
 	a.unindexKeys(then)
 	then.Key, then.OldKeys, then.RotatedNs, then.RotatedBy = now.Key, now.OldKeys, now.RotatedNs, now.RotatedBy
