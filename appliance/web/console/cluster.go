@@ -64,6 +64,8 @@ func clusterVerdict(o *membership.Overview) (ui.Verdict, string) {
 	switch {
 	case !o.Quorum:
 		return ui.Down, fmt.Sprintf("%d of %d voting nodes answer. Nothing can be written, and what you see may be old.", up, voters)
+	case voters == 1:
+		return ui.AtRisk, "this is the only voting node. If it fails, the service stops."
 	case spare < 1:
 		return ui.AtRisk, "if one more node fails, nothing can be written."
 	case ill != "":

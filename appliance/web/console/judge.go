@@ -60,6 +60,9 @@ func (v *requestContext) addHits(p *ui.Case, c *review.Case, r *screening.Result
 		return err
 	}
 	p.Sanctioned, p.NeedsDiligence = len(held.Sanctioned) > 0, len(held.Sanctioned) == 0 && len(held.Unaccepted) > 0
+	if p.Sanctioned {
+		p.Choices = slices.DeleteFunc(p.Choices, func(c ui.Choice) bool { return c.Value == approve })
+	}
 	if first := c.Accepting(); first != nil && len(first.Diligence) > 0 && p.NeedsDiligence {
 		p.Accepting = v.Staff.Name(v.who.Tenant, first.By.GetId())
 	}

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,8 +55,9 @@ func TestReports(t *testing.T) {
 			t.Fatalf("%d", res.StatusCode)
 		}
 	}
-	log := n.Log()
-	if got := strings.Count(log, "script-src-elem"); got != 1 || !strings.Contains(log, "https://elsewhere.example") || strings.Contains(log, "secret") {
-		t.Errorf("%d reports are in the log", got)
+	// Other tests share the node and its log.
+	reports := slices.DeleteFunc(strings.Split(n.Log(), "\n"), func(line string) bool { return !strings.Contains(line, "script-src-elem") })
+	if len(reports) != 1 || !strings.Contains(reports[0], "https://elsewhere.example") || strings.Contains(reports[0], "secret") {
+		t.Errorf("the log has these reports: %q", reports)
 	}
 }
