@@ -40,6 +40,7 @@ type Case struct {
 	Follows               string   // the customer's case that decides this one
 	AlsoDecides           []string // the customer's other sessions that this case decides
 	Others                []SimilarPerson
+	Gone                  []string // notices of face matches that are no longer on file
 	Fields                []Field
 	Applicant             Applicant
 	Decision              *Decision
@@ -88,7 +89,8 @@ type Retake struct {
 
 // SimilarPerson is another person on file with a similar face.
 type SimilarPerson struct {
-	Link, Name string // without Link, a blocklist entry
+	Link, Name string
+	Erased     bool   // a blocklist entry has outlived its customer
 	List       string // the gallery that has the face
 	Similarity string
 	Note       string

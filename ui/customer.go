@@ -135,6 +135,7 @@ type Erasure struct {
 	ID, Name, Reference, Birth string
 	Purpose                    string
 	Sessions                   int
+	Blocked                    int // blocklist entries made from the sessions, which stay
 	Linked                     []string
 	OpenCases                  []OpenCase
 	Held, Active               bool   // under a legal hold; the bank's customer at present

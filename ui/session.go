@@ -21,6 +21,7 @@ type Session struct {
 	StartedBy string
 	MayUpload bool // it waits for pictures that the user may upload
 	MayBlock  bool
+	Erased    bool
 
 	Monitoring bool // it is a monitoring record
 	Screening  ScreeningHistory

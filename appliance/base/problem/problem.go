@@ -104,7 +104,7 @@ var kinds = map[Kind]struct {
 	SessionExpired:  {409, "The session has expired", "start a new session"},
 	EvidenceMissing: {409, "Evidence is missing", "upload the missing evidence and submit again"},
 	TriesUsedUp:     {409, "No attempts are left for this evidence", "start a new session"},
-	SubjectErased:   {410, "The person was erased", "no data about the person remains"},
+	SubjectErased:   {410, "The person was erased", "the data cannot be recovered; only the audit log and any blocklist entry remain"},
 	KeyReused:       {422, "The idempotency key was used for another request", "use a new key for a new request"},
 	SetUpAlready:    {409, "The cluster is already set up", "use an administrator's credential"},
 	WrongCode:       {401, "The setup code is wrong", "copy it from the output of the node's start"},

@@ -2,6 +2,7 @@ package directory
 
 import (
 	"bytes"
+	"cmp"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -83,11 +84,30 @@ func parseQuery(text string) ([]query, error) {
 	return []query{q}, nil
 }
 
+func dateLayouts() []string {
+	return []string{"2006-1-2", "2006/1/2", "20060102", "2.1.2006", "2-1-2006", "2/1/2006", "1/2/2006",
+		"2 Jan 2006", "2 January 2006", "Jan 2 2006", "January 2 2006"}
+}
+
+// ISODate rewrites a date in any form that the search accepts as YYYY-MM-DD. It returns other text unchanged, and
+// also a date with two readings, such as 05/08/1974.
+func ISODate(text string) string {
+	plain, found := strings.Join(strings.Fields(strings.ReplaceAll(text, ",", "")), " "), ""
+	for _, layout := range dateLayouts() {
+		if day, err := time.Parse(layout, plain); err == nil {
+			if found != "" && found != day.Format(time.DateOnly) {
+				return text
+			}
+			found = day.Format(time.DateOnly)
+		}
+	}
+	return cmp.Or(found, text)
+}
+
 // parseDate reads a date of birth from the first n fields. n is 0 if they hold none. A date such as 05/08/1974
 // matches both of its readings.
 func parseDate(fields []string) (t term, n int) {
-	for _, layout := range []string{"2006-1-2", "2006/1/2", "20060102", "2.1.2006", "2-1-2006", "2/1/2006", "1/2/2006",
-		"2 Jan 2006", "2 January 2006", "Jan 2 2006", "January 2 2006"} {
+	for _, layout := range dateLayouts() {
 		length := strings.Count(layout, " ") + 1
 		if length > len(fields) {
 			continue

@@ -150,6 +150,26 @@ func (s *Service) Blocklist(ctx context.Context, c access.Caller, after string, 
 	return rows, err
 }
 
+// CountBlocked returns how many blocklist entries were made from the given sessions.
+func (s *Service) CountBlocked(ctx context.Context, c access.Caller, sessions []string) (n int, err error) {
+	const batch = 1000
+	from := map[string]bool{}
+	for _, session := range sessions {
+		from[session] = true
+	}
+	for after := ""; ; {
+		rows, err := s.Blocklist(ctx, c, after, batch)
+		for _, row := range rows {
+			if after = row.Id; from[row.Session] {
+				n++
+			}
+		}
+		if err != nil || len(rows) < batch {
+			return n, err
+		}
+	}
+}
+
 // GetBlocked returns a blocklist entry with its reason. It records the access in the audit log before it
 // returns.
 func (s *Service) GetBlocked(ctx context.Context, c access.Caller, entry string) (*command.Blocked, string, error) {

@@ -72,13 +72,20 @@ func (s *Service) exportRow(row *command.Session) ([]string, error) {
 	l, err := s.store.Label(row.Tenant, row.Subject, row.Id)
 	note := ""
 	switch {
-	case row.State == state.Erased, errors.Is(err, keys.ErrErased), errors.Is(err, problem.New(problem.SubjectErased, "")),
-		errors.Is(err, problem.New(problem.NotFound, "")):
+	case row.State == state.Erased, isErased(err):
 		l, note = records.Label{}, "erased"
 	case errors.Is(err, problem.New(problem.Damaged, "")):
 		l, note = records.Label{}, "the name cannot be read"
 	case err != nil:
 		return nil, err
+	}
+	outcome := ""
+	if note == "" {
+		if outcome, err = s.outcomeOfRules(row); errors.Is(err, problem.New(problem.Damaged, "")) {
+			note = "the decision cannot be read"
+		} else if err != nil && !isErased(err) {
+			return nil, err
+		}
 	}
 	at := func(ns int64) string {
 		if ns == 0 {
@@ -87,8 +94,29 @@ func (s *Service) exportRow(row *command.Session) ([]string, error) {
 		return formatTime(time.Unix(0, ns))
 	}
 	reasons := slices.DeleteFunc(slices.Clone(row.Reasons), func(code string) bool { return code == "" })
-	return []string{row.Id, row.Subject, l.Reference, l.Name, row.State, row.Outcome, strings.Join(reasons, " "), at(row.CreatedNs), at(row.SubmittedNs),
+	return []string{row.Id, row.Subject, l.Reference, l.Name, row.State, outcome, strings.Join(reasons, " "), at(row.CreatedNs), at(row.SubmittedNs),
 		at(row.FinishedNs), at(row.Consent.GetGivenAtNs()), row.Consent.GetChannel(), row.Consent.GetTextVersion(), note}, nil
+}
+
+// outcomeOfRules returns the rules' first decision on a session, which is the one that the statistics count, or "" if
+// there is none. The row's own outcome does not serve, because reviewers and rescreening overwrite it.
+func (s *Service) outcomeOfRules(row *command.Session) (string, error) {
+	x, err := s.loadSession(row)
+	if err != nil || x.Decision == nil {
+		return "", err
+	}
+	if x.Case == "" { // only a reviewer can ask for pictures after a decision
+		return x.Decision.Outcome, nil
+	}
+	earlier, err := s.store.EarlierDecisions(row)
+	if err != nil {
+		return "", err
+	}
+	return append(earlier, x.Decision)[0].Outcome, nil
+}
+
+func isErased(err error) bool {
+	return errors.Is(err, keys.ErrErased) || errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.NotFound, ""))
 }
 
 func formatTime(t time.Time) string {

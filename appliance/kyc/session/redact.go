@@ -23,9 +23,9 @@ func IsStaff(c access.Caller) bool { return c.HasRole(access.Reviewer) || c.HasR
 const withheld = "withheld"
 
 // mustRedact reports whether suspicions in a session are hidden from the caller. A session
-// that the rules approved, and that still is approved, has none.
+// that the rules approved, and that is still approved without a review, has none.
 func mustRedact(c access.Caller, x *Session) bool {
-	return !IsStaff(c) && !c.First && x.Decision != nil && (x.State != state.Approved || x.Decision.Outcome != state.Approved)
+	return !IsStaff(c) && !c.First && x.Decision != nil && (x.State != state.Approved || x.Decision.Outcome != state.Approved || len(x.Votes) > 0)
 }
 
 // redact removes from a session whatever would tell the caller which suspicion there is.
@@ -47,6 +47,11 @@ func redact(c access.Caller, x *Session) *Session {
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return ruleset.IsCategorySignal(s.Name) })
 	if !mustRedact(c, x) {
 		return x
+	}
+	if d.Outcome == state.Approved { // only screening revokes an approval, so it must look like any other review
+		if d.Outcome = state.InReview; len(d.Reasons) == 0 {
+			d.Reasons = []records.Reason{{Outcome: state.InReview, Class: ruleset.NeedsReview}}
+		}
 	}
 	d.Score = nil // it is computed mostly from the face match and liveness
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return ruleset.RevealsSuspicion(s.Name) })

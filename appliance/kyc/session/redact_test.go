@@ -38,6 +38,26 @@ func TestSuspicionsLookAlike(t *testing.T) {
 	}
 }
 
+// A revoked approval looks like any other review to an operator, before and after the reviewers' decision.
+func TestRevokedApprovalLooksLikeAReview(t *testing.T) {
+	for _, now := range []string{state.InReview, state.Approved, state.Rejected} {
+		seen := func(d records.Decision) *records.Decision {
+			d.Score, d.Signals = new(90.0), []engine.Signal{{Name: ruleset.Match}}
+			x := &Session{Session: &command.Session{State: now, Reasons: []string{ruleset.HitReason}}, Decision: &d}
+			if now != state.InReview {
+				x.Votes = []*command.Step{{Outcome: now}}
+			}
+			explainLaterHit(x)
+			return redact(access.Caller{Roles: []access.Role{access.Operator}}, x).Decision
+		}
+		revoked, other := seen(records.Decision{Outcome: state.Approved}), seen(records.Decision{Outcome: state.InReview,
+			Reasons: []records.Reason{{Signal: ruleset.Unique, Outcome: state.InReview, Class: ruleset.NeedsReview}}})
+		if !reflect.DeepEqual(revoked, other) {
+			t.Errorf("%s: %+v, want %+v", now, revoked, other)
+		}
+	}
+}
+
 func TestRedactVotes(t *testing.T) {
 	for reason, want := range map[string]string{"blocklisted": "not_established", "not_listed": "same_person", "withdrawn": "withdrawn"} {
 		votes := []*command.Step{{Reason: "first"}, {Reason: reason}}

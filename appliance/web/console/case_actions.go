@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/directory"
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
@@ -65,6 +66,7 @@ func (v *requestContext) enterIdentity() error {
 		return err
 	}
 	typed := records.Identity(v.typedIdentity())
+	typed.Birth = directory.ISODate(typed.Birth)
 	c, err := v.Reviews.EnterIdentity(v.ctx(), v.who, of, typed, idem)
 	if errors.Is(err, problem.New(problem.NotClaimed, "")) { // the claim has expired, as in decideCase
 		if err = v.reclaimCase(of); err == nil {
@@ -75,9 +77,26 @@ func (v *requestContext) enterIdentity() error {
 	case err != nil:
 		return v.caseFormError(of, err)
 	case c.Desk == state.QueueCompliance && !v.who.HasRole(access.Compliance):
+		if err := v.saveTypedNote(of); err != nil {
+			return v.caseFormError(of, err)
+		}
 		return v.redirect("/console/queue", "done", escalate, "case", of)
 	}
-	return v.redirect("/console/cases/" + of)
+	v.r.PostForm.Del("name") // closes the identity's form
+	return v.returnToCase(of, "identified")
+}
+
+// saveTypedNote saves the note of the decision's form, if there is one, when the case leaves the user's hands.
+func (v *requestContext) saveTypedNote(of string) error {
+	note := v.r.PostForm.Get("note")
+	if strings.TrimSpace(note) == "" {
+		return nil
+	}
+	idem, err := v.stepKey("note")
+	if err == nil {
+		_, err = v.Reviews.AddNote(v.ctx(), v.who, of, note, idem)
+	}
+	return err
 }
 
 func (v *requestContext) typedIdentity() ui.Identity {
@@ -116,10 +135,8 @@ func (v *requestContext) addAssignees(p *ui.Case, c *review.Case) error {
 func (v *requestContext) assignCase() error {
 	return v.runCaseAction(func(of string, idem *proposal.Idempotency) (*review.Case, error) {
 		c, err := v.Reviews.Assign(v.ctx(), v.who, of, v.r.PostForm.Get("assignee"), idem)
-		if note := v.r.PostForm.Get("note"); err == nil && strings.TrimSpace(note) != "" {
-			if idem, err = v.stepKey("note"); err == nil {
-				_, err = v.Reviews.AddNote(v.ctx(), v.who, of, note, idem)
-			}
+		if err == nil {
+			err = v.saveTypedNote(of)
 		}
 		if err != nil {
 			return nil, v.caseFormError(of, err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -94,8 +93,8 @@ func (v *requestContext) decideCase() error {
 		done = "voted"
 	}
 	if done == reject && in.Has("blocklist") {
-		reason := strings.TrimSpace(wording.Step(state.StepDecide, state.Rejected, in.Get("reject")) + "\n" + in.Get("note"))
-		if err := v.addToBlocklist(c, string([]rune(reason)[:min(utf8.RuneCountInString(reason), maxBlockReason)])); err != nil {
+		// The note stays with the case: it may name the person, and the entry outlives their erasure.
+		if err := v.addToBlocklist(c, wording.Step(state.StepDecide, state.Rejected, in.Get("reject"))); err != nil {
 			return v.caseFormError(of, err) // the page shows the rejection, and offers the blocklist again
 		}
 		done = "blocked"

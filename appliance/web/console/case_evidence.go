@@ -11,8 +11,10 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/appliance/kyc/wording"
+	"gatehouse/engine"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -113,7 +115,15 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 	for _, list := range []struct {
 		name string
 		measurement.ListResult
-	}{{"On the blocklist", found.Blocklist}, {"On file as a customer", found.Subjects}, {"Earlier attempt, not approved", attempts}} {
+		signal, gone string // the signal that a match fails, and what to say if no match is left
+	}{
+		{"On the blocklist", found.Blocklist, ruleset.NotListed, "The blocklist entry that this face matched has since been removed."},
+		{"On file as a customer", found.Subjects, ruleset.Unique, "The customer whom this face matched has since been erased, or their face is no longer kept."},
+		{"Earlier attempt, not approved", attempts, "", ""},
+	} {
+		if len(list.Candidates) == 0 && hasFailed(applicant.Decision, list.signal) {
+			p.Gone = append(p.Gone, list.gone)
+		}
 		shown := 0
 		for _, one := range list.Candidates {
 			if shown == maxSimilarFaces || beside[one.Person()] {
@@ -146,20 +156,29 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 	return nil
 }
 
+func hasFailed(d *records.Decision, signal string) bool {
+	return d != nil && slices.ContainsFunc(d.Signals, func(s engine.Signal) bool { return s.Name == signal && s.Status == engine.Failed })
+}
+
 // compareCandidate compares the applicant's document with that of a person who has a similar face. It returns no
-// faces for a blocklist entry that was made from a picture, which is not stored.
+// faces for a blocklist entry that was made from a picture, which is not stored, or from a customer who was erased.
 func (v *requestContext) compareCandidate(c measurement.Candidate, this *resultDetail) (*ui.SimilarPerson, *facesOf, error) {
 	of, o := c.ID, &ui.SimilarPerson{Name: c.Subject, Link: "/console/customers/" + c.Subject}
-	if id.Check(id.Block, c.ID) == nil {
+	isEntry := id.Check(id.Block, c.ID) == nil
+	if isEntry {
 		row, reason, err := v.Faces.GetBlocked(v.ctx(), v.who, c.ID)
 		if err != nil {
 			return nil, nil, err
 		}
-		if o.Name, o.Link, o.Note, of = c.ID, "", reason, row.Session; of == "" {
+		if o.Name, o.Link, o.Note, of = "Entry …"+c.ID[len(c.ID)-8:], blocklistPath, reason, row.Session; of == "" {
 			return o, nil, nil
 		}
 	}
 	s, err := v.Sessions.Get(v.ctx(), v.who, of)
+	if isEntry && (errors.Is(err, problem.New(problem.NotFound, "")) || err == nil && s.State == state.Erased) {
+		o.Erased = true
+		return o, nil, nil
+	}
 	if err != nil {
 		return nil, nil, err
 	}

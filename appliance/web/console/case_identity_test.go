@@ -31,7 +31,7 @@ func TestEnterIdentity(t *testing.T) {
 		}
 	}
 	typed := func(name, birth string) url.Values {
-		return url.Values{"name": {name}, "birth_date": {birth}, "document_number": {"L898902C3"}}
+		return url.Values{"name": {name}, "birth_date": {birth}, "document_number": {"L898902C3"}, "note": {"half a thought"}}
 	}
 	approval := url.Values{"decision": {"approve"}, "approve": {"confirmed"}}
 
@@ -39,8 +39,9 @@ func TestEnterIdentity(t *testing.T) {
 	has(p.get(t, "/console/queue").want(t, 200).page, "Not screened")
 	has(p.get(t, at).want(t, 200).page, "Not screened.", "<details open>")
 	has(p.post(t, at+"/decide", approval).want(t, 409).page, "The customer was not screened")
-	has(p.post(t, at+"/identity", typed("Anna <b>Eriksson", "12.08.1974")).want(t, 400).page, `value="Anna &lt;b&gt;Eriksson"`, "date of birth must be")
-	p.post(t, at+"/identity", typed("Anna <b>Eriksson", "1974-08-12")).want(t, 303)
+	has(p.post(t, at+"/identity", typed("Anna <b>Eriksson", "12/08/1974")).want(t, 400).page, `value="Anna &lt;b&gt;Eriksson"`, "date of birth must be",
+		"half a thought</textarea>")
+	has(p.post(t, at+"/identity", typed("Anna <b>Eriksson", "12.08.1974")).want(t, 200).page, "half a thought</textarea>")
 	page := p.get(t, at).want(t, 200).page
 	has(page, "<bdi>Anna &lt;b&gt;Eriksson</bdi>, born 1974-08-12", "typed by <bdi>Rita Meyer</bdi>")
 	if strings.Contains(page, "Not screened.") {
@@ -52,5 +53,19 @@ func TestEnterIdentity(t *testing.T) {
 	p.post(t, at+"/identity", typed("Emeka Zoltowska", "1974")).want(t, 303)
 	carl := employ(t, n, home, "Carl Compliance", access.Compliance)
 	carl.post(t, at+"/claim", nil).want(t, 303)
-	has(carl.get(t, at).want(t, 200).page, "w-1", "typed by <bdi>Rita Meyer</bdi>", at+"/hits")
+	has(carl.get(t, at).want(t, 200).page, "w-1", "typed by <bdi>Rita Meyer</bdi>", at+"/hits", "half a thought</blockquote>")
+}
+
+// The browser sends the decision's note along with the identity, so that it is still there afterwards.
+func TestIdentityKeepsTheNote(t *testing.T) {
+	n := shared.Node(t)
+	home := n.Tenant(t)
+	at, p := "/console/cases/"+duplicate(t, home), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	b := open(t, n, p)
+	b.goTo(at)
+	b.until(`document.readyState === "complete" && document.getElementById("note")`)
+	ask[bool](b, `(document.getElementById("note").value = "half a thought", document.getElementById("birth").value = "26.05.1993",
+		document.querySelector("form.identity").requestSubmit(), true)`)
+	b.until(`document.body?.textContent.includes("born 1993-05-26") && document.getElementById("note")?.value === "half a thought"`)
 }

@@ -38,7 +38,8 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 			p.Seen += "!"
 		}
 	}
-	return p, nil
+	p.Blocked, err = v.Faces.CountBlocked(v.ctx(), v.who, u.AllSessions)
+	return p, err
 }
 
 func (v *requestContext) showErasure() error {
@@ -60,12 +61,16 @@ func (v *requestContext) eraseCustomer() error {
 	if err != nil {
 		return err
 	}
+	done := "erased"
 	if p != nil {
 		if err := v.eraseIfConfirmed(p); err != nil {
 			return &formError{"Erase customer", p, err}
 		}
+		if p.Blocked > 0 {
+			done = "erased-blocked"
+		}
 	}
-	return v.redirect("/console/customers/"+v.r.PathValue("subject"), "purpose", v.who.Purpose, "done", "erased")
+	return v.redirect("/console/customers/"+v.r.PathValue("subject"), "purpose", v.who.Purpose, "done", done)
 }
 
 func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {

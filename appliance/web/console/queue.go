@@ -189,8 +189,8 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 			Compliance: c.Desk == state.QueueCompliance, Reasons: reasonBadges(c.Reasons), Source: v.actorName(c.CreatedBy),
 			Due: time.Unix(0, c.DueNs).Sub(v.Now()), Late: c.Late, Owner: v.actorName(c.Owner()), Claimed: c.Claimed()}
 		row.Left = toPercent(float64(row.Due) / float64(max(1, c.DueNs-c.OpenedNs)))
-		if c.Branch != state.BranchNone && c.Branch != state.BranchStaff { // otherwise the sender's name says more
-			row.Source = c.Branch
+		if c.Branch != state.BranchNone { // otherwise the sender's name says more
+			row.Source = statistics.BranchLabel(c.Branch)
 		}
 		if vote := c.DecidingVote(); vote != nil {
 			row.Outcome, row.DecidedAt = ui.Badge{Text: "Rejected", Tone: "bad", Icon: "close"}, timeFromNs(vote.AtNs)

@@ -129,7 +129,9 @@ func flashMessage(what string) string {
 		return text
 	}
 	return map[string]string{
-		"noted": "The note was saved.", "reassigned": "The assignment was changed.",
+		"identified":     "The identity was saved.",
+		"erased-blocked": "The person was erased. Their face stays on the blocklist, with the entry's reason, until the entry is removed.",
+		"noted":          "The note was saved.", "reassigned": "The assignment was changed.",
 		"released": "The case was released.", "reopened": "The case is open again.", "none": "No case is waiting that you may take.",
 		"erased": "The person was erased.", "recovered": "This recovery code is used up. If you have lost your phone, set up another one below.",
 		"account": "Your account was changed.", "staff": "The user was updated and signed out.", "signed-out": "You are signed out.",
@@ -192,6 +194,9 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 	if p.Kind == problem.CaseClosed { // the detail says what state the case is in
 		t.Title, t.Detail = strings.TrimSuffix(t.Detail, "."), ""
 	}
+	if p.Kind == problem.Forbidden {
+		explainForbidden(&t, p)
+	}
 	if p.Kind == problem.NoRoute {
 		t.Title, t.Detail = "There is no such page", ""
 	}
@@ -204,6 +209,21 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 		return v.renderStatus(p.Kind.Status(), form.title, form.page)
 	}
 	return v.renderStatus(p.Kind.Status(), t.Title, &ui.MessagePage{Trouble: t})
+}
+
+// explainForbidden rewords a refusal for a person, who knows neither credentials nor routes nor the API's names of roles.
+func explainForbidden(t *ui.Trouble, p *problem.Problem) {
+	t.Title = "You are not allowed to do this"
+	if p.Next == "" {
+		t.Next = "If you need it for your work, ask your administrator."
+	}
+	if route, roles, found := strings.Cut(p.Detail, " requires the role "); found && strings.Contains(route, " /") {
+		var names []string
+		for role := range strings.SplitSeq(roles, ", ") {
+			names = append(names, wording.Role(access.Role(role)))
+		}
+		t.Detail = "It needs the role " + strings.Join(names, " or ") + "."
+	}
 }
 
 // WriteWaitingPage responds with a page that explains why the node is not ready yet. The browser reloads it

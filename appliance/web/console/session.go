@@ -32,12 +32,18 @@ func (v *requestContext) showSession() error {
 		p.Case, p.Customer = s.Case, s.Subject
 	}
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
+	p.Erased = s.State == state.Erased
 	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && hasEvidence(s.Session, session.Selfie)
 	for _, one := range s.Votes {
-		p.Steps = append(p.Steps, ui.HistoryEntry{At: timeFromNs(one.AtNs), Who: v.Staff.Name(v.who.Tenant, one.By.GetId()),
-			Text: wording.Step(one.Action, one.Outcome, one.Reason)})
+		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason)}
+		if session.IsStaff(v.who) {
+			step.Who = v.Staff.Name(v.who.Tenant, one.By.GetId())
+		} else { // the reason may be a substitute, and a compliance officer's name would hint at screening
+			step.Text = toSentence(step.Text)
+		}
+		p.Steps = append(p.Steps, step)
 	}
-	if s.State == state.Erased || !v.who.HasRole(access.Reviewer) && !v.who.HasRole(access.Compliance) {
+	if p.Erased || !v.who.HasRole(access.Reviewer) && !v.who.HasRole(access.Compliance) {
 		return v.render("Session", p)
 	}
 	if p.Purpose, err = v.parsePurpose(); err != nil {

@@ -77,10 +77,20 @@ func (u *upload) require(ok bool, field, mistake string) {
 func (u *upload) blame(field string, err error) {
 	var p *problem.Problem
 	if errors.As(err, &p) && p.Field != "" && p.Kind.Status() < http.StatusInternalServerError {
-		u.require(false, field, toSentence(p.Detail))
+		u.require(false, field, mistakeText(p))
 	} else if u.failed == nil {
 		u.failed = err
 	}
+}
+
+// mistakeText returns a problem as a sentence. For a broken picture, it says what to do in place of the decoder's words.
+func mistakeText(p *problem.Problem) string {
+	for _, broken := range []error{picture.ErrTruncated, picture.ErrCorrupt} {
+		if p.Kind == problem.NotAPicture && strings.Contains(p.Detail, broken.Error()) {
+			return toSentence(broken.Error()) + " Copy the file again, or take another picture."
+		}
+	}
+	return toSentence(p.Detail)
 }
 
 // err returns why the form is refused so far, or nil.

@@ -119,7 +119,7 @@ func (v *requestContext) sessionRequest(u *upload) session.Request {
 		field := map[string]string{"subject_ref": "reference"}[p.Field]
 		u.require(false, cmp.Or(field, p.Field), cmp.Or(map[string]string{ // the API's messages name its JSON fields
 			"subject_ref":          "A reference has at most 256 characters.",
-			"consent.text_version": "Enter the version of the consent text: up to 64 letters, digits, dots, hyphens or underscores.",
+			"consent.text_version": "Enter the version of the consent text: up to 64 letters, digits, dots, hyphens or underscores, without spaces.",
 			"consent.given_at":     "This day is in the future (in UTC), or before the year 2000.",
 		}[p.Field], toSentence(p.Detail)))
 	} else {

@@ -79,6 +79,8 @@ func TestUploadMistakes(t *testing.T) {
 			t.Errorf("%d fields are marked, want %v", got, c.marked)
 		}
 	}
+	p.upload(t, "POST", newVerification, verificationForm(t, e.Document[:len(e.Document)/2], e.Selfie)).want(t, 400).
+		has(t, ">The picture is incomplete. Copy the file again", "Without spaces")
 	p.get(t, "/console/sessions").want(t, 200).has(t, "No verifications to show")
 }
 

@@ -53,7 +53,11 @@ func describeSession(s *api.Session) string {
 		cli.WriteField(&w, "case", *s.Case)
 	}
 	if s.Review != nil {
-		fmt.Fprintf(&w, "\nReview: %s\n", cli.OneLine(describe(s.Review)))
+		review := *s.Review
+		if s.Decision != nil && s.Decision.Score == nil { // redacted for an operator: who decided would hint at the reason
+			review.DecidedBy = "the reviewers"
+		}
+		fmt.Fprintf(&w, "\nReview: %s\n", cli.OneLine(describe(&review)))
 		for _, v := range s.Review.Votes[:max(0, len(s.Review.Votes)-1)] {
 			describeStep(&w, "earlier vote", &v)
 		}

@@ -19,6 +19,15 @@ func TestRevokedApprovalIsExplained(t *testing.T) {
 	}
 }
 
+func TestOperatorIsToldNoDecider(t *testing.T) {
+	for score, want := range map[*float64]bool{nil: false, new(90.0): true} {
+		got := describeSession(&api.Session{Decision: &api.Decision{Score: score}, Review: &api.Review{DecidedBy: "usr_1"}})
+		if strings.Contains(got, "usr_1") != want {
+			t.Error(got)
+		}
+	}
+}
+
 func TestJudgedHitIsNoAlert(t *testing.T) {
 	for judged, want := range map[api.Judgement]bool{"": true, api.JudgementSame: true, api.JudgementOther: false} {
 		got := describeScreening(&api.Screening{Lists: []api.ScreeningSource{{List: "un"}}, Hits: []api.ScreeningHit{{Alert: true, Judgement: &judged}}})
