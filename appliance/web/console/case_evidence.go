@@ -118,7 +118,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 		signal, gone string // the signal that a match fails, and what to say if no match is left
 	}{
 		{"On the blocklist", found.Blocklist, ruleset.NotListed, "The blocklist entry that this face matched has since been removed."},
-		{"On file as a customer", found.Subjects, ruleset.Unique, "The customer whom this face matched has since been erased, or their face is no longer kept."},
+		{"On file as a customer", found.Subjects, ruleset.Unique, "The customer this face matched has since been erased, or their face is no longer kept."},
 		{"Earlier attempt, not approved", attempts, "", ""},
 	} {
 		if len(list.Candidates) == 0 && hasFailed(applicant.Decision, list.signal) {
