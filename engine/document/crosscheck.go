@@ -160,8 +160,11 @@ func (d *Document) matchesField(l printedLine) bool {
 // needsCaption reports whether a line's caption must be read to interpret it. That is the case if the line
 // contains the surname or given names, or looks like a date or document number that differs from the MRZ's.
 func (d *Document) needsCaption(l printedLine) bool {
+	if d.mayHoldName(&l, fieldSurname) || d.mayHoldName(&l, fieldGiven) {
+		return true
+	}
 	if d.matchesField(l) {
-		return d.findField(fieldSurname, []printedLine{l}).agreement.Agrees() || d.findField(fieldGiven, []printedLine{l}).agreement.Agrees()
+		return false
 	}
 	dates := d.datesIn(l.text)
 	return len(dates) > 0 && !slices.ContainsFunc(dates, d.isTypicalIssueDate) || d.findNumberCandidate(l) != ""
@@ -193,7 +196,7 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 			excused = 1
 		}
 	}
-	d.Print.Sufficient = d.Print.Confirmed+excused == d.Print.Compared && d.Print.Confirmed >= minConfirmed
+	d.Print.Sufficient = d.Print.Confirmed+excused == d.Print.Compared && d.Print.Confirmed >= minConfirmed && !d.hasOmittedGivenNames(lines)
 	d.Trusted = d.isTrusted()
 }
 

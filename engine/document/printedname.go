@@ -2,6 +2,7 @@ package document
 
 import (
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -15,42 +16,97 @@ import (
 // the MRZ: a title, a birth name, a second script or further given names.
 func (d *Document) findName(field string, lines []printedLine) (f fieldMatch) {
 	value, cut := d.Fields[field].Value, d.MRZ.Fields.NameTruncated
-	match := func(text string) Agreement { return matchName(text, value, cut) }
+	var placed fieldMatch
 	for i := range lines {
 		l := &lines[i]
-		if len(value) >= minSubstringLen || d.canConfirmShortName(l, field) {
-			f.addMatch(l, l.text, l.agreement(match))
+		for _, part := range d.nameParts(l, field) {
+			match := func(text string) Agreement { return d.matchNameField(field, part(text)) }
+			a, text := l.agreement(match), part(l.text)
+			if a == "" {
+				continue
+			}
+			if d.isInNamePosition(l, field, lines) {
+				placed.addMatch(l, text, a)
+			} else if !d.confirmsAnywhere(l, field, part) {
+				continue
+			}
+			f.addMatch(l, text, a)
+			break
 		}
 	}
-	if f.agreement != "" || len(value) < 2*minSubstringLen {
-		return f
+	if placed.agreement != "" && (cut || placed.agreement == f.agreement) {
+		f.visual = placed.visual
 	}
+	if f.agreement == "" && len(value) >= 2*minSubstringLen {
+		f = d.findWrappedName(field, lines)
+	}
+	if f.agreement == Similar {
+		f.visual = restoreThorn(f.visual, value, cut)
+	}
+	return f
+}
+
+// findWrappedName looks for a name that continues on a second line.
+func (d *Document) findWrappedName(field string, lines []printedLine) (f fieldMatch) {
+	value, cut := d.Fields[field].Value, d.MRZ.Fields.NameTruncated
 	for i := range lines {
 		for k := range lines {
-			if upper, lower := &lines[i], &lines[k]; upper.isAbove(lower) {
-				both := upper.text + " " + lower.text
-				if a := match(both); a != "" {
-					f.addMatch(upper, both, a)
-					f.addMatch(lower, both, a)
-				}
+			upper, lower := &lines[i], &lines[k]
+			if !upper.isAbove(lower) {
+				continue
+			}
+			both := upper.text + " " + lower.text
+			a := matchName(both, value, cut)
+			if a == "" || matchName(upper.text, value, cut) != "" || matchName(lower.text, value, cut) != "" {
+				continue
+			}
+			if d.isDistinctive(field, both) || d.isInNamePosition(upper, field, lines) {
+				f.addMatch(upper, both, a)
+				f.addMatch(lower, both, a)
 			}
 		}
 	}
 	return f
 }
 
-// canConfirmShortName reports whether a line may confirm a very short name, which other text could contain by
-// chance.
-func (d *Document) canConfirmShortName(l *printedLine, field string) bool {
-	names := &d.MRZ.Fields
-	if l.caption == field {
-		return true
+// honorifics matches what some issuers print before the given names.
+var honorifics = regexp.MustCompile(`(?i)^\PL*((mr|mrs|ms|miss|master|dr|prof|sir|dame|lord|lady|rev)[. ]+)+`)
+
+// matchNameField returns how well text matches a name of the MRZ. Given names that are truncated to a few
+// letters must begin the text, or its part in Latin letters, because some later word could begin with them
+// by chance.
+func (d *Document) matchNameField(field, text string) Agreement {
+	value, cut := d.Fields[field].Value, d.MRZ.Fields.NameTruncated
+	if !d.isCutShort(field) {
+		return matchName(text, value, cut)
 	}
-	if field == fieldGiven && len(names.Surname) >= minSubstringLen && matchName(l.text, names.Surname, names.NameTruncated) != "" {
-		return !names.NameTruncated // An initial would match the surname itself.
+	for _, a := range []Agreement{Confirmed, Similar} {
+		for part := range strings.SplitSeq(text, "/") {
+			printed := []rune(honorifics.ReplaceAllString(part, ""))
+			m := nameMatch{printed: printed, value: value, cut: true, lenient: a == Similar, failed: map[[2]int]bool{}}
+			latin := slices.IndexFunc(printed, func(r rune) bool { return unicode.Is(unicode.Latin, r) })
+			if latin >= 0 && m.matchFrom(latin, 0) {
+				return a
+			}
+		}
 	}
-	letters := len(mrz.Transliterate(l.text[strings.LastIndex(l.text, "/")+1:]))
-	return !l.isCaption && letters > 0 && (letters <= len(names.Surname)+len(names.GivenNames)+2 || names.NameTruncated && l.caption == "")
+	return ""
+}
+
+// restoreThorn replaces each P that the MRZ spells as TH with Þ, which the recogniser reads as P.
+func restoreThorn(text, value string, cut bool) string {
+	printed := []rune(text)
+	for i, r := range printed {
+		thorn, ok := map[rune]rune{'P': 'Þ', 'p': 'þ'}[r]
+		matchesWith := func(letter rune) bool {
+			return matchName(string(printed[:i])+string(letter)+string(printed[i+1:]), value, cut) != ""
+		}
+		// If an unrelated letter matches too, the MRZ says nothing about this one.
+		if ok && matchesWith(thorn) && !matchesWith('Q') {
+			printed[i] = thorn
+		}
+	}
+	return string(printed)
 }
 
 // ocrConfusions maps a recognised character to what it may stand for: the recogniser may drop or confuse a
@@ -148,7 +204,10 @@ func (d *Document) hasNamesInPlace(lines []printedLine) bool {
 	const leastSize = 0.7 // fraction of a date's height
 	dates := slices.Concat(d.findField(fieldBirth, lines).lines, d.findField(fieldExpiry, lines).lines)
 	inPlace := func(field string) bool {
-		return d.Fields[field].Value == "" || slices.ContainsFunc(d.findField(field, lines).lines, func(l *printedLine) bool {
+		if d.Fields[field].Value == "" {
+			return !d.MRZ.Fields.NameTruncated // The MRZ may have had no room for it.
+		}
+		return slices.ContainsFunc(d.findField(field, lines).lines, func(l *printedLine) bool {
 			return l.caption == field && slices.ContainsFunc(dates, func(date *printedLine) bool {
 				return date.sheet == l.sheet && l.short >= leastSize*date.short
 			})
@@ -166,9 +225,10 @@ const nameGap = 4.5
 func (d *Document) findNameMismatch(f *fieldMatch, field string, lines []printedLine) {
 	value := strings.ReplaceAll(d.Fields[field].Value, " ", "")
 	found := f.agreement.Agrees()
+	names := slices.Concat(d.findField(fieldSurname, lines).lines, d.findField(fieldGiven, lines).lines)
 	var rivals []*printedLine
 	for i := range lines {
-		if l := &lines[i]; !l.isCaption && l.looksLikeName() && !d.matchesField(*l) {
+		if l := &lines[i]; !l.isCaption && l.looksLikeName() && !d.matchesField(*l) && !slices.Contains(names, l) {
 			rivals = append(rivals, l)
 		}
 	}
@@ -201,12 +261,8 @@ func (d *Document) findNameMismatch(f *fieldMatch, field string, lines []printed
 // findBesideOtherName returns the line among rivals that is in the field's expected position relative to the
 // other name.
 func (d *Document) findBesideOtherName(field string, rivals []*printedLine, lines []printedLine) (nearest *printedLine) {
-	other := fieldGiven
-	if field == fieldGiven {
-		other = fieldSurname
-	}
 	least := math.Inf(1)
-	for _, o := range d.findField(other, lines).lines {
+	for _, o := range d.findField(otherName(field), lines).lines {
 		for _, l := range rivals {
 			upper, lower := l, o
 			if field == fieldGiven {

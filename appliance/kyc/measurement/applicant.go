@@ -89,7 +89,7 @@ func (m *Measurements) addApplicantSignals(l *signalList) {
 // does not match every name that begins with it.
 func withPrintedNames(f mrz.Fields, d *document.Document) *mrz.Fields {
 	given := d.Fields["given_names"]
-	if printed := mrz.Transliterate(given.Visual); f.NameTruncated && given.Agreement == document.Confirmed && strings.HasPrefix(printed, f.GivenNames) {
+	if printed := mrz.Transliterate(given.Visual); f.NameTruncated && given.Agreement.Agrees() && strings.HasPrefix(printed, f.GivenNames) {
 		f.GivenNames = printed
 	}
 	return &f

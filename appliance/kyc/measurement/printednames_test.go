@@ -1,6 +1,7 @@
 package measurement
 
 import (
+	"slices"
 	"testing"
 
 	"gatehouse/engine/document"
@@ -14,5 +15,14 @@ func TestExpectedNameWithACutMRZ(t *testing.T) {
 		if got := (ExpectedIdentity{Name: name}).sameName(withPrintedNames(cut, d)); got != want {
 			t.Errorf("%s: %t, want %t", name, got, want)
 		}
+	}
+}
+
+// The given names that the MRZ truncates are screened, even if the printed surname was not found.
+func TestHolderQueryWithACutMRZ(t *testing.T) {
+	d := &document.Document{MRZ: &mrz.Reading{Fields: mrz.Fields{Surname: "PAPAS", GivenNames: "T", NameTruncated: true}},
+		Fields: map[string]document.Field{"given_names": {Value: "T", Visual: "ÞÓRA", Agreement: document.Similar}}}
+	if got, want := HolderQuery(d).Names, []string{"ÞÓRA PAPAS", "PÓRA PAPAS", "T PAPAS"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
 	}
 }

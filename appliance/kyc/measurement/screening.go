@@ -1,6 +1,7 @@
 package measurement
 
 import (
+	"cmp"
 	"strings"
 
 	"golang.org/x/text/language"
@@ -31,8 +32,16 @@ func HolderQuery(d *document.Document) match.Query {
 		}
 		return ""
 	}
-	if surname, given := printed("surname"), printed("given_names"); surname != "" && (given != "" || f.GivenNames == "") {
+	surname, given := printed("surname"), printed("given_names")
+	if f.NameTruncated && given != "" { // Only the printed data has the given names in full.
+		surname = cmp.Or(surname, f.Surname)
+	}
+	if surname != "" && (given != "" || f.GivenNames == "") {
 		add(given, surname)
+	}
+	// A Þ may have been read as P and inferred from a single T in the MRZ, so P remains possible.
+	if rest, ok := strings.CutPrefix(given, "Þ"); ok && f.GivenNames == "T" {
+		add("P"+rest, surname)
 	}
 	add(f.GivenNames, f.Surname)
 	if b, ok := entry.ParseDate(f.Birth.ISO); ok {
