@@ -11,6 +11,8 @@ type Integration struct {
 	Tabs []MenuItem
 	// Secret is a key or signing secret that the request has just created. No later page shows it.
 	Secret string
+	// Upgrading means that the cluster's upgrade is not finalised, so keys cannot be rotated and branches not set.
+	Upgrading bool
 }
 
 // IsWrong reports whether the form's error names the field.
@@ -50,8 +52,9 @@ func (*ClientDetail) template() string { return "client" }
 
 // WebhookForm holds the fields of a webhook's form.
 type WebhookForm struct {
-	URL    string
-	Events []Option
+	URL       string
+	Events    []Option
+	Duplicate bool // another webhook has the address, so the user must confirm it
 }
 
 // Webhooks is the list of a tenant's webhooks, with the form for a new one.
@@ -59,9 +62,15 @@ type Webhooks struct {
 	Integration
 	WebhookForm
 	Webhooks []Webhook
+	Fixed    *FixedWebhooks
 }
 
 func (*Webhooks) template() string { return "webhooks" }
+
+// FixedWebhooks says that the active settings list the webhooks, so that their next change undoes what is done here.
+type FixedWebhooks struct {
+	Undone []ValueChange // what that change will switch on or off
+}
 
 // Webhook describes a webhook.
 type Webhook struct {
@@ -77,6 +86,8 @@ type WebhookDetail struct {
 	Integration
 	WebhookForm
 	Webhook
+	Fixed               *FixedWebhooks
+	Listed              bool // the settings list this webhook
 	Tested              *Trial
 	Attempts, Abandoned []Delivery
 	NoAttempts          string // why the attempts cannot be shown
@@ -108,6 +119,7 @@ type SingleSignOn struct {
 	Groups                                         []RoleGroups
 
 	Active, HasSecret bool // of the stored provider
+	LocalAdmin        bool // an administrator can sign in without the provider
 	SetBy, SignIn     string
 	Since             time.Time
 

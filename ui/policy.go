@@ -96,6 +96,7 @@ type PolicyVersion struct {
 	Version uint64
 	By      string
 	At      time.Time
+	Status  string // empty unless it is pending or has never been active
 }
 
 // Rollback is the version that was active before the current one.

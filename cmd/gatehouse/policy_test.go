@@ -28,7 +28,7 @@ func TestPolicyCommands(t *testing.T) {
 	}{
 		{"rules show --version 2", "GET /v1/rules?version=2", "", []string{"format: 1\n#  [2J"}},
 		{"rules activate" + file, "POST /v1/rules", `{"document":"format: 1\n"}`,
-			[]string{"version 2", "approved by cli_2", "gatehouse rules approve 9", "version 1"}},
+			[]string{"version 2", "approved by cli_2", "is change 9", "gatehouse rules approve 9", "version 1"}},
 		{"rules activate --version 0", "POST /v1/rules/undo", `{"version":0}`, nil},
 		{"rules undo", "POST /v1/rules/undo", `{}`, nil},
 		{"rules approve 9", "POST /v1/rules/approval", `{"approve":true,"change":9}`, nil},

@@ -11898,7 +11898,8 @@ type Standing struct {
 	By            *Actor                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
 	Approved      *Actor                 `protobuf:"bytes,6,opt,name=approved,proto3" json:"approved,omitempty"` // by whom, where two people had to agree
 	Waiting       *Proposal              `protobuf:"bytes,7,opt,name=waiting,proto3" json:"waiting,omitempty"`
-	Revision      uint64                 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"` // the entry that changed it last
+	Revision      uint64                 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"`       // the entry that changed it last
+	Unpublished   []*Unpublished         `protobuf:"bytes,98,rep,name=unpublished,proto3" json:"unpublished,omitempty"` // the latest proposals of versions that have never been active, oldest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11989,6 +11990,98 @@ func (x *Standing) GetRevision() uint64 {
 	return 0
 }
 
+func (x *Standing) GetUnpublished() []*Unpublished {
+	if x != nil {
+		return x.Unpublished
+	}
+	return nil
+}
+
+// Unpublished is a proposal of a version that has never been active. It is pending until one of its flags is set.
+type Unpublished struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Change        uint64                 `protobuf:"varint,1,opt,name=change,proto3" json:"change,omitempty"` // the entry that has proposed it
+	Number        uint64                 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Rejected      bool                   `protobuf:"varint,3,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	Withdrawn     bool                   `protobuf:"varint,4,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // by its author
+	Replaced      bool                   `protobuf:"varint,5,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	ReplacedBy    uint64                 `protobuf:"varint,6,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"` // the version of the later change
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Unpublished) Reset() {
+	*x = Unpublished{}
+	mi := &file_command_proto_msgTypes[158]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Unpublished) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Unpublished) ProtoMessage() {}
+
+func (x *Unpublished) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[158]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
+func (*Unpublished) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{158}
+}
+
+func (x *Unpublished) GetChange() uint64 {
+	if x != nil {
+		return x.Change
+	}
+	return 0
+}
+
+func (x *Unpublished) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Unpublished) GetRejected() bool {
+	if x != nil {
+		return x.Rejected
+	}
+	return false
+}
+
+func (x *Unpublished) GetWithdrawn() bool {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return false
+}
+
+func (x *Unpublished) GetReplaced() bool {
+	if x != nil {
+		return x.Replaced
+	}
+	return false
+}
+
+func (x *Unpublished) GetReplacedBy() uint64 {
+	if x != nil {
+		return x.ReplacedBy
+	}
+	return 0
+}
+
 // Proposal of a change that waits for a second person.
 type Proposal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12003,7 +12096,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12015,7 +12108,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12028,7 +12121,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -12080,7 +12173,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12092,7 +12185,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12105,7 +12198,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Quota) GetTenant() string {
@@ -12156,7 +12249,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12168,7 +12261,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12181,7 +12274,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -12232,7 +12325,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12244,7 +12337,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12257,7 +12350,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *List) GetTenant() string {
@@ -12348,7 +12441,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12360,7 +12453,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12373,7 +12466,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -12401,7 +12494,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12413,7 +12506,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12426,7 +12519,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -12460,7 +12553,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12472,7 +12565,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12485,7 +12578,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -12562,7 +12655,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12574,7 +12667,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12587,7 +12680,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Raised) GetSession() string {
@@ -12663,7 +12756,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12675,7 +12768,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12688,7 +12781,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -12730,7 +12823,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12742,7 +12835,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12755,7 +12848,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ListVersion) GetId() string {
@@ -12931,7 +13024,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12943,7 +13036,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12956,7 +13049,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ListFile) GetName() string {
@@ -13006,7 +13099,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13018,7 +13111,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13031,7 +13124,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -14145,7 +14238,7 @@ const file_command_proto_rawDesc = "" +
 	"\x15ChangeConnectorSecret\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\x12\x12\n" +
-	"\x04drop\x18\x03 \x01(\bR\x04drop\"\xa0\x02\n" +
+	"\x04drop\x18\x03 \x01(\bR\x04drop\"\xe2\x02\n" +
 	"\bStanding\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x16\n" +
 	"\x06newest\x18\x02 \x01(\x04R\x06newest\x12\x16\n" +
@@ -14154,7 +14247,16 @@ const file_command_proto_rawDesc = "" +
 	"\x02by\x18\x05 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x124\n" +
 	"\bapproved\x18\x06 \x01(\v2\x18.gatehouse.command.ActorR\bapproved\x125\n" +
 	"\awaiting\x18\a \x01(\v2\x1b.gatehouse.command.ProposalR\awaiting\x12\x1a\n" +
-	"\brevision\x18\b \x01(\x04R\brevision\"\x8d\x01\n" +
+	"\brevision\x18\b \x01(\x04R\brevision\x12@\n" +
+	"\vunpublished\x18b \x03(\v2\x1e.gatehouse.command.UnpublishedR\vunpublished\"\xb4\x01\n" +
+	"\vUnpublished\x12\x16\n" +
+	"\x06change\x18\x01 \x01(\x04R\x06change\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
+	"\brejected\x18\x03 \x01(\bR\brejected\x12\x1c\n" +
+	"\twithdrawn\x18\x04 \x01(\bR\twithdrawn\x12\x1a\n" +
+	"\breplaced\x18\x05 \x01(\bR\breplaced\x12\x1f\n" +
+	"\vreplaced_by\x18\x06 \x01(\x04R\n" +
+	"replacedBy\"\x8d\x01\n" +
 	"\bProposal\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\x04R\x06change\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -14383,7 +14485,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 175)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 176)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -14544,32 +14646,33 @@ var file_command_proto_goTypes = []any{
 	(*ConnectorSecrets)(nil),              // 156: gatehouse.command.ConnectorSecrets
 	(*ChangeConnectorSecret)(nil),         // 157: gatehouse.command.ChangeConnectorSecret
 	(*Standing)(nil),                      // 158: gatehouse.command.Standing
-	(*Proposal)(nil),                      // 159: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 160: gatehouse.command.Quota
-	(*Usage)(nil),                         // 161: gatehouse.command.Usage
-	(*List)(nil),                          // 162: gatehouse.command.List
-	(*ListContent)(nil),                   // 163: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 164: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 165: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 166: gatehouse.command.Raised
-	(*Identity)(nil),                      // 167: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 168: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 169: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 170: gatehouse.command.Judgement
-	nil,                                   // 171: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 172: gatehouse.command.Event.FactsEntry
-	nil,                                   // 173: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 174: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 175: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 176: google.protobuf.EnumValueOptions
+	(*Unpublished)(nil),                   // 159: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 160: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 161: gatehouse.command.Quota
+	(*Usage)(nil),                         // 162: gatehouse.command.Usage
+	(*List)(nil),                          // 163: gatehouse.command.List
+	(*ListContent)(nil),                   // 164: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 165: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 166: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 167: gatehouse.command.Raised
+	(*Identity)(nil),                      // 168: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 169: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 170: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 171: gatehouse.command.Judgement
+	nil,                                   // 172: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 173: gatehouse.command.Event.FactsEntry
+	nil,                                   // 174: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 175: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 176: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 177: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	171, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	172, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	172, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	173, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	112, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	94,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	95,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -14579,7 +14682,7 @@ var file_command_proto_depIdxs = []int32{
 	102, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
 	97,  // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
 	103, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	173, // 15: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	174, // 15: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	104, // 16: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	105, // 17: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	135, // 18: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -14587,13 +14690,13 @@ var file_command_proto_depIdxs = []int32{
 	17,  // 20: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	72,  // 21: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	74,  // 22: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	174, // 23: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	175, // 23: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	19,  // 24: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	74,  // 25: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	19,  // 26: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	135, // 27: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	72,  // 28: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	175, // 29: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	176, // 29: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	32,  // 30: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	122, // 31: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	97,  // 32: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -14611,28 +14714,28 @@ var file_command_proto_depIdxs = []int32{
 	60,  // 44: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	141, // 45: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
 	154, // 46: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	160, // 47: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	161, // 47: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	67,  // 48: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	168, // 49: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	169, // 49: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	97,  // 50: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	164, // 51: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	165, // 51: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 52: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	72,  // 53: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	170, // 54: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	166, // 55: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	166, // 56: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	171, // 54: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	167, // 55: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	167, // 56: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	135, // 57: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	78,  // 58: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	79,  // 59: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	78,  // 60: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	166, // 61: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	167, // 61: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	19,  // 62: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	135, // 63: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	83,  // 64: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	19,  // 65: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	135, // 66: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	97,  // 67: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	166, // 68: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	167, // 68: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	98,  // 69: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	87,  // 70: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	92,  // 71: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
@@ -14687,30 +14790,31 @@ var file_command_proto_depIdxs = []int32{
 	132, // 120: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
 	2,   // 121: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
 	2,   // 122: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	159, // 123: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	2,   // 124: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	168, // 125: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	168, // 126: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	168, // 127: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	165, // 128: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	164, // 129: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	159, // 130: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	163, // 131: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	135, // 132: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	169, // 133: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 134: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 135: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	164, // 136: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 137: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	159, // 138: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	176, // 139: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	176, // 140: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	176, // 141: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	142, // [142:142] is the sub-list for method output_type
-	142, // [142:142] is the sub-list for method input_type
-	142, // [142:142] is the sub-list for extension type_name
-	139, // [139:142] is the sub-list for extension extendee
-	0,   // [0:139] is the sub-list for field type_name
+	160, // 123: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	159, // 124: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 125: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	169, // 126: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	169, // 127: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	169, // 128: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	166, // 129: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	165, // 130: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	160, // 131: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	164, // 132: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	135, // 133: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	170, // 134: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 135: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 136: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	165, // 137: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 138: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	160, // 139: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	177, // 140: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	177, // 141: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	177, // 142: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	143, // [143:143] is the sub-list for method output_type
+	143, // [143:143] is the sub-list for method input_type
+	143, // [143:143] is the sub-list for extension type_name
+	140, // [140:143] is the sub-list for extension extendee
+	0,   // [0:140] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -14725,7 +14829,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   175,
+			NumMessages:   176,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

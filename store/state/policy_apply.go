@@ -21,6 +21,8 @@ const (
 	MaxPolicy = 192 << 10
 	// maxUndoDepth is the number of versions that can be undone in a row.
 	maxUndoDepth = 100
+	// maxUnpublished is the number of proposals whose outcome is kept. It exceeds what the history lists.
+	maxUnpublished = 100
 )
 
 // loadPolicyStatus returns the row that tracks the active version of the tenant's rules or settings.
@@ -78,8 +80,12 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		return err
 	}
 	acts := actionsForKind(p.Kind)
+	if u := FindUnpublished(s, s.Waiting.GetChange()); u != nil {
+		u.Replaced, u.ReplacedBy = true, next.Number
+	}
 	if s.Waiting = nil; two {
 		s.Waiting = next
+		a.recordUnpublished(s, p.Policy != nil)
 		a.setPolicyEvent(p.Kind, acts.propose, next)
 	} else {
 		a.activatePolicy(s, next, nil)
@@ -89,6 +95,25 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 		}
 	}
 	return a.savePolicyStatus(p.Kind, s)
+}
+
+// recordUnpublished notes the pending proposal if its version has never been active, so that the history can tell it
+// from published versions.
+func (a *applier) recordUnpublished(s *command.Standing, isNew bool) {
+	w := s.Waiting
+	if a.isVersionActive(sinceFourEyes) && (isNew || slices.ContainsFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == w.Number })) {
+		s.Unpublished = append(s.Unpublished, &command.Unpublished{Change: w.Change, Number: w.Number})
+		s.Unpublished = s.Unpublished[max(0, len(s.Unpublished)-maxUnpublished):]
+	}
+}
+
+// FindUnpublished returns what became of a proposed change, or nil if its version was active at some time or the
+// record is gone.
+func FindUnpublished(s *command.Standing, change uint64) *command.Unpublished {
+	if i := slices.IndexFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Change == change }); i >= 0 {
+		return s.Unpublished[i]
+	}
+	return nil
 }
 
 // resolvePendingPolicy approves the pending change, subject to the four-eyes check, or drops it.
@@ -105,6 +130,10 @@ func (a *applier) resolvePendingPolicy(p *command.SettlePolicy) error {
 	acts := actionsForKind(p.Kind)
 	s.Waiting = nil
 	if !p.Approve {
+		if u := FindUnpublished(s, next.Change); u != nil {
+			u.Withdrawn = next.By.GetId() == a.Actor.GetId()
+			u.Rejected = !u.Withdrawn
+		}
 		a.setPolicyEvent(p.Kind, acts.reject, next)
 		return a.savePolicyStatus(p.Kind, s)
 	}
@@ -204,6 +233,7 @@ func (a *applier) activatePolicy(s *command.Standing, next *command.Proposal, ap
 		s.Before = append(s.Before, s.Number)
 		s.Before = s.Before[max(0, len(s.Before)-maxUndoDepth):]
 	}
+	s.Unpublished = slices.DeleteFunc(s.Unpublished, func(u *command.Unpublished) bool { return u.Number == next.Number })
 	s.Number, s.SinceNs, s.By, s.Approved = next.Number, a.ProposedAtNs, next.By, approved
 }
 

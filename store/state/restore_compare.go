@@ -184,10 +184,16 @@ func (h *restoreMerger) reportLostRows() error {
 	return errors.Join(
 		h.reportModels(),
 		eachRow(h.newestRows, clients, func(k []byte, c *command.Client) error {
-			if gone(clients, k) && c.RevokedNs == 0 {
+			then, err := loadOptional[command.Client](h.rows, clients, k)
+			switch {
+			case err != nil || c.RevokedNs != 0:
+			case then == nil:
 				h.report.add(clientGone, c.Tenant, c.Id, "The client was created later and is gone. Create it again if it is needed.")
+			case then.Branch != c.Branch:
+				h.report.add(branchGone, c.Tenant, c.Id,
+					fmt.Sprintf("A later change of the client's branch is undone: it is %s, and last it was %s.", describeBranch(then), describeBranch(c)))
 			}
-			return nil
+			return err
 		}),
 		eachRow(h.newestRows, users, func(k []byte, u *command.User) error {
 			if gone(users, k) && u.DisabledNs == 0 {
@@ -245,6 +251,13 @@ func (h *restoreMerger) reportLostRows() error {
 			return err
 		}),
 	)
+}
+
+func describeBranch(c *command.Client) string {
+	if c.Branch == "" {
+		return "not set"
+	}
+	return fmt.Sprintf("%q", c.Branch)
 }
 
 func describePeriods(p *command.Periods) string {

@@ -45,6 +45,7 @@ const (
 	clientRevoked
 	clientKept
 	clientGone
+	branchGone
 	userKept
 	userGone
 	providerKept
@@ -84,6 +85,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	clientRevoked:    {name: "client_revoked"},
 	clientKept:       {name: "client_kept"},
 	clientGone:       {name: "client_gone"},
+	branchGone:       {name: "branch_gone"},
 	userKept:         {name: "user_kept"},
 	userGone:         {name: "user_gone"},
 	providerKept:     {name: "identity_provider_kept"},

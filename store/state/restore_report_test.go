@@ -177,6 +177,18 @@ func TestInheritReportsWebhooksAndClients(t *testing.T) {
 	}
 }
 
+func TestInheritReportsBranches(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	w.ok(w.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", "cli_moved", "operator")}))
+	w.ok(w.setBranch("cli_moved", "North"))
+	back := len(w.log)
+	w.ok(w.setBranch("cli_moved", "South"))
+	report := inherit(t, replayed(t, w.log[:back]), w.s)
+	if summary(report)[0] != "branch_gone cli_moved" || !strings.Contains(report[0].String(), `it is "North", and last it was "South"`) {
+		t.Errorf("the report is %v", report)
+	}
+}
+
 // A node that joined after the time of the restore has had the keys like any other.
 func TestInheritKeepsLaterDisks(t *testing.T) {
 	w := foundedAt(t, 4)

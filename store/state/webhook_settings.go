@@ -18,18 +18,7 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 	missing := slices.Clone(said.GetAll())
 	for _, w := range all {
 		off, types := w.Off, w.Types
-		if w.Settled {
-			w.Off, w.Types, w.Settled, w.OffBefore, w.Before = w.OffBefore, w.Before, false, false, nil
-		}
-		if said != nil {
-			w.Settled, w.OffBefore, w.Before, w.Off = true, w.Off, w.Types, true
-			for _, s := range said.All {
-				if s.Url == w.Url || s.Id == w.Id { // match by id too, in case the URL has changed
-					w.Url, w.Types, w.Off = s.Url, s.Types, false
-					missing = slices.DeleteFunc(missing, func(m *command.Webhook) bool { return m == s })
-				}
-			}
-		}
+		missing = settleWebhook(w, said, missing)
 		switch {
 		case w.Off && !off:
 			a.logWebhookChange(w, "switched off")
@@ -50,6 +39,49 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 		}
 	}
 	return nil
+}
+
+// settleWebhook changes w as settings with the given webhooks do. It returns missing without those that w matches.
+func settleWebhook(w *command.Webhook, said *command.Webhooks, missing []*command.Webhook) []*command.Webhook {
+	if w.Settled {
+		w.Off, w.Types, w.Settled, w.OffBefore, w.Before = w.OffBefore, w.Before, false, false, nil
+	}
+	if said != nil {
+		w.Settled, w.OffBefore, w.Before, w.Off = true, w.Off, w.Types, true
+		for _, s := range said.All {
+			if s.Url == w.Url || s.Id == w.Id { // match by id too, in case the URL has changed
+				w.Url, w.Types, w.Off = s.Url, s.Types, false
+				missing = slices.DeleteFunc(missing, func(m *command.Webhook) bool { return m == s })
+			}
+		}
+	}
+	return missing
+}
+
+// WebhookSwitches returns the addresses that would begin and cease to get events if settings with the given webhooks
+// were activated now. said is nil for settings that do not list webhooks.
+func (v *View) WebhookSwitches(tenant string, said *command.Webhooks) (on, off []string, err error) {
+	all, err := v.Webhooks(tenant)
+	if err != nil {
+		return nil, nil, err
+	}
+	var before, after []string
+	missing := slices.Clone(said.GetAll())
+	for _, w := range all {
+		if !w.Off {
+			before = append(before, w.Url)
+		}
+		if missing = settleWebhook(w, said, missing); !w.Off {
+			after = append(after, w.Url)
+		}
+	}
+	for _, w := range missing {
+		after = append(after, w.Url)
+	}
+	without := func(a, b []string) []string {
+		return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(a))), func(url string) bool { return slices.Contains(b, url) })
+	}
+	return without(after, before), without(before, after), nil
 }
 
 // logWebhookChange adds an audit event for a webhook that the settings have changed.

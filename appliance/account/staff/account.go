@@ -74,7 +74,8 @@ func (s *Service) checkCanChangeCredentials(p *userRecord, l *Login) error {
 	}
 	switch {
 	case len(p.External) > 0:
-		return problem.New(problem.Forbidden, "your credentials are managed by your organisation's identity provider").WithAdvice("change your password there")
+		return problem.New(problem.Forbidden, "your credentials are managed by your organisation's identity provider").
+			WithHeading("Nothing was changed").WithAdvice("change your password there")
 	case p.secrets.hasCredential() && !l.HasRecentStepUp(s.Now()):
 		return problem.New(problem.ConfirmFirst, "this action requires that you confirmed your identity within the last %v", StepUpTTL)
 	}

@@ -205,18 +205,23 @@ func (s *Service) checkWayBack(ctx context.Context, c access.Caller) error {
 	if c.Authn != access.ByProvider {
 		return nil
 	}
+	if found, err := s.HasLocalAdmin(ctx, c); found || err != nil {
+		return err
+	}
+	return problem.New(problem.Forbidden, "every administrator signs in through the provider, so a mistake here would lock everybody out").
+		WithHeading("Nothing was changed").WithAdvice("first invite an administrator under Staff and roles, and have them choose a password or a passkey")
+}
+
+// HasLocalAdmin reports whether an administrator of the caller's tenant can sign in without the provider.
+func (s *Service) HasLocalAdmin(ctx context.Context, c access.Caller) (bool, error) {
 	const batch = 500
 	isLocalAdmin := func(u *User) bool {
 		return len(u.External) == 0 && u.State == IsActive && slices.Contains(u.Roles, string(access.TenantAdmin))
 	}
 	for after := ""; ; {
 		users, err := s.Users(ctx, c, after, batch)
-		if err != nil || slices.ContainsFunc(users, isLocalAdmin) {
-			return err
-		}
-		if len(users) < batch {
-			return problem.New(problem.Forbidden, "every administrator signs in through the provider, so a mistake here would lock everybody out").
-				WithAdvice("first invite an administrator under Staff and roles, and have them choose a password or a passkey")
+		if found := slices.ContainsFunc(users, isLocalAdmin); err != nil || found || len(users) < batch {
+			return found, err
 		}
 		after = users[batch-1].Id
 	}

@@ -136,6 +136,7 @@ func (s *Service) FinishProviderSignIn(ctx context.Context, from Visitor, cookie
 	}
 	if of.all[one.row.Claim] == nil {
 		return nil, problem.New(problem.Forbidden, "you have signed in at %s, but it sent no claim %q with your groups", one.row.Name, one.row.Claim).
+			WithHeading(noAccess).
 			WithAdvice(missingClaimAdvice)
 	}
 	var roles []string
@@ -147,6 +148,7 @@ func (s *Service) FinishProviderSignIn(ctx context.Context, from Visitor, cookie
 	}
 	if len(roles) == 0 {
 		return nil, problem.New(problem.Forbidden, "you have signed in at %s, but none of your groups there has access here", one.row.Name).
+			WithHeading(noAccess).
 			WithAdvice("ask your administrator for access")
 	}
 	return s.signInSubject(ctx, from, one, subject, of, roles)
@@ -175,7 +177,7 @@ func (s *Service) signInSubject(ctx context.Context, from Visitor, one *provider
 			return nil, err
 		}
 		if p.DisabledNs != 0 {
-			return nil, problem.New(problem.Forbidden, "your account was disabled").WithAdvice("ask your administrator")
+			return nil, problem.New(problem.Forbidden, "your account was disabled").WithHeading(noAccess).WithAdvice("ask your administrator")
 		}
 		as := from.callerFor(p, access.ByProvider)
 		how := newUserUpdate(&command.SaveUser{EndLogins: !slices.Equal(p.Roles, roles), ProviderNs: one.row.CreatedNs})
@@ -213,3 +215,6 @@ func (p *provider) refusal(code string) *problem.Problem {
 	return problem.New(problem.ProviderFailed, "%s did not sign you in: %s", p.row.Name,
 		code).WithAdvice("sign in again; if it happens again, tell your administrator")
 }
+
+// noAccess heads the refusal of somebody whom the provider has signed in.
+const noAccess = "You have no access"

@@ -153,8 +153,10 @@ type Problem struct {
 	Detail string
 	Field  string
 	Limit  string
-	Next   string        // overrides the kind's default advice
-	After  time.Duration // Retry-After
+	Next   string // overrides the kind's default advice
+	// Heading replaces the kind's title in the console, where that would mislead. The API's titles are fixed.
+	Heading string
+	After   time.Duration // Retry-After
 	// Mistakes lists the errors in a submitted document, with their positions.
 	Mistakes strictyaml.Mistakes
 	Cause    error // logged, but never shown to the caller
@@ -216,3 +218,6 @@ func (p *Problem) Advice() string {
 	}
 	return kinds[p.Kind].next
 }
+
+// WithHeading sets the title that the console shows.
+func (p *Problem) WithHeading(heading string) *Problem { p.Heading = heading; return p }

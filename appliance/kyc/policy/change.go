@@ -145,7 +145,7 @@ func (k *Manager) checkVersion(document []byte, recent string) error {
 	}
 	return k.State.View(func(v *state.View) error {
 		if _, ok := members["four_eyes"]; ok && !v.SupportsFourEyes() {
-			return problem.New(problem.ClusterState, "four_eyes cannot be set before the cluster's upgrade is finalised").
+			return problem.New(problem.ClusterState, "the four-eyes settings (four_eyes) cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave four_eyes out")
 		}
 		if recent != "" && !v.SupportsExpectedIdentity() {
@@ -156,7 +156,7 @@ func (k *Manager) checkVersion(document []byte, recent string) error {
 			return connector.CheckVersion(v)
 		}
 		if _, ok := members["minimum_age"]; ok && !v.SupportsExpectedIdentity() {
-			return problem.New(problem.ClusterState, "minimum_age cannot be set before the cluster's upgrade is finalised").
+			return problem.New(problem.ClusterState, "a minimum age (minimum_age) cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_age out")
 		}
 		return nil

@@ -111,7 +111,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 				{Label: "Text", Kind: Text}}},
 
 		{Section: "Integrations", Path: "webhooks", Label: "Fixed webhooks", Layout: Listed, Otherwise: "those that were added separately",
-			Help:   "If you list webhooks here, publishing turns all others off. A webhook with no event ticked receives all.",
+			Help:   "If you list webhooks here, every change of the settings turns these on and all others off. A webhook with no event ticked receives all.",
 			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()}}},
 		{Path: "connectors", Label: "Connectors", Layout: Listed, Otherwise: "none",
 			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",

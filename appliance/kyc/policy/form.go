@@ -134,7 +134,8 @@ func (f *Field) Equal(a, b Rows) bool {
 }
 
 // Write returns a document with new values for some fields, given by path. The other settings stay exactly as they
-// are. If an input cannot be read, the error is a problem whose mistakes name their fields.
+// are. If an input cannot be read, the error is a problem whose mistakes name their fields, and the document
+// has only the other values, so that it can be checked too.
 func (form Form) Write(text []byte, values map[string]Rows) ([]byte, error) {
 	var all []strictyaml.Assignment
 	var mistakes strictyaml.Mistakes
@@ -143,14 +144,16 @@ func (form Form) Write(text []byte, values map[string]Rows) ([]byte, error) {
 			value, err := f.value(rows)
 			if err != nil {
 				mistakes = append(mistakes, strictyaml.Mistake{Path: f.Path, Text: err.Error()})
+				continue
 			}
 			all = append(all, strictyaml.Assignment{Path: f.Path, Value: value})
 		}
 	}
+	text, err := strictyaml.Assign(text, all)
 	if len(mistakes) > 0 {
-		return nil, problem.InvalidDocument(state.Settings, mistakes)
+		return text, problem.InvalidDocument(state.Settings, mistakes)
 	}
-	return strictyaml.Assign(text, all)
+	return text, err
 }
 
 // value returns what the document gets for the rows, or nil to omit the setting.

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -103,8 +104,11 @@ func (in *Input) parse(typed string) (any, error) {
 		return Words(text), nil
 	case Integer:
 		n, err := strconv.ParseInt(text, 10, 32)
+		if errors.Is(err, strconv.ErrRange) {
+			return nil, fmt.Errorf("%.40q has too many digits", typed)
+		}
 		if err != nil {
-			return nil, fmt.Errorf("%.40q is not a whole number of a usual size", typed)
+			return nil, fmt.Errorf("%.40q is not a whole number", typed)
 		}
 		return n, nil
 	case Rate:

@@ -3,8 +3,6 @@ package review
 import (
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 )
 
 // ShortReasons returns the labels of reason codes, each once.
@@ -18,13 +16,17 @@ func ShortReasons(codes []string) (all []string) {
 }
 
 // ShortReason returns a label of a few words for a rule's reason code. The rule's own text will not do in a list:
-// it may instruct the customer, and several rules can share a code. A tenant's own code is spelt out as words.
+// it may instruct the customer, and several rules can share a code. A tenant's own code is returned unchanged.
 func ShortReason(code string) string {
 	switch code {
 	case "blocklist.face":
 		return "Blocklist match"
 	case "blocklist.not_searched", "duplicate.not_searched":
 		return "Face search incomplete"
+	case "connector.failed":
+		return "Connector failed"
+	case "connector.unavailable":
+		return "Connector unavailable"
 	case "document.back_missing", "document.front_missing":
 		return "Side of card missing"
 	case "document.blurred", "document.illegible":
@@ -33,6 +35,8 @@ func ShortReason(code string) string {
 		return "Century of birth unclear"
 	case "document.check_digits":
 		return "MRZ check digits wrong"
+	case "document.expired":
+		return "Document expired"
 	case "document.ghost":
 		return "Ghost portrait differs"
 	case "document.hidden":
@@ -67,6 +71,16 @@ func ShortReason(code string) string {
 		return "Several documents tried"
 	case "duplicate.face":
 		return "Possible duplicate"
+	case "duty.blocklist":
+		return "Duty blocklist"
+	case "duty.document":
+		return "Duty document"
+	case "duty.identity":
+		return "Duty identity"
+	case "duty.liveness":
+		return "Duty liveness"
+	case "duty.screening":
+		return "Duty screening"
 	case "liveness.attack":
 		return "Possible spoof"
 	case "liveness.doubtful", "liveness.not_assessed":
@@ -79,6 +93,8 @@ func ShortReason(code string) string {
 		return "Faces differ"
 	case "score.doubtful", "score.low":
 		return "Low overall score"
+	case "score.unavailable":
+		return "Score unavailable"
 	case "screening.adverse_media":
 		return "Adverse media alert"
 	case "screening.hit":
@@ -108,7 +124,8 @@ func ShortReason(code string) string {
 	case "unjudged", "":
 		return "Rule not evaluated"
 	}
-	words := strings.NewReplacer(".", " ", "_", " ").Replace(code)
-	first, n := utf8.DecodeRuneInString(words)
-	return string(unicode.ToUpper(first)) + words[n:]
+	if fault, ok := strings.CutPrefix(code, "picture_"); ok { // about a file, such as picture_cut_off
+		return "Picture " + strings.ReplaceAll(fault, "_", " ")
+	}
+	return code
 }

@@ -136,7 +136,7 @@ func TestRefusedConditions(t *testing.T) {
 		"value compared with text":  {`value("face.match") == "face.match"`, "overload"},
 		"deep":                      {strings.Repeat("(", 200) + "true" + strings.Repeat(")", 200), ""},
 		"long":                      {strings.Repeat(" ", 1100) + "true", "1104 bytes"},
-		"empty":                     {"", "0 bytes"},
+		"empty":                     {"", "is missing"},
 		"many, one of them a typo":  {`passed("face.match") || passed("face.match2")`, "face.match2"},
 		"long name in the message":  {`passed("` + strings.Repeat("é", 400) + `")`, "…"},
 		"function of another thing": {`passed(score)`, "overload"},

@@ -129,8 +129,10 @@ func (s *setDocument) check(d *strictyaml.Document) {
 		case r.Outcome != Review && r.Outcome != Rejected:
 			at, wrong = at+"outcome", fmt.Sprintf("outcome %q: a rule can only lead to review or rejected; accepted is the result when no rule applies",
 				truncate(string(r.Outcome)))
-		case r.When == "" || len(r.When) > maxCondition:
-			at, wrong = at+"when", fmt.Sprintf("the condition has %d bytes, 1 to %d are allowed", len(r.When), maxCondition)
+		case r.When == "":
+			at, wrong = at+"when", "the condition (when) is missing"
+		case len(r.When) > maxCondition:
+			at, wrong = at+"when", fmt.Sprintf("the condition has %d bytes, at most %d are allowed", len(r.When), maxCondition)
 		default:
 			wrong = r.validate(r.Outcome)
 		}
@@ -182,8 +184,10 @@ func (e *explanation) validate(o Outcome) string {
 	switch {
 	case !isValidName(e.Reason):
 		return fmt.Sprintf("the reason %q must be 1 to 64 characters of a–z, 0–9, dot, dash and underscore", truncate(e.Reason))
-	case e.Text == "" || len(e.Text) > maxText:
-		return fmt.Sprintf("the text has %d bytes, 1 to %d are allowed", len(e.Text), maxText)
+	case e.Text == "":
+		return "the text is missing: add one that tells staff the reason"
+	case len(e.Text) > maxText:
+		return fmt.Sprintf("the text has %d bytes, at most %d are allowed", len(e.Text), maxText)
 	case len(e.Customer) > maxText:
 		return fmt.Sprintf("the text for the customer has %d bytes, at most %d are allowed", len(e.Customer), maxText)
 	case o == Rejected && e.Class != "" && e.Class != Reject:

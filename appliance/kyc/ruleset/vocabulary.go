@@ -49,6 +49,9 @@ func SignalTerms(connectors []string) (all []Term) {
 
 // explainCompileError adds to a message of the CEL compiler what a condition can use instead.
 func explainCompileError(message string) string {
+	if syntax, ok := strings.CutPrefix(message, "Syntax error: "); ok {
+		return explainSyntaxError(syntax)
+	}
 	if strings.Contains(message, "no matching overload") {
 		return truncate(message) + `; compare age, score and value("signal") with a number, and nationality, issuer and document_type with text in quotes`
 	}
@@ -63,4 +66,22 @@ func explainCompileError(message string) string {
 		names, words = append(names, t.Name), append(words, word)
 	}
 	return "undeclared reference to '" + truncate(unknown) + "': a condition can use " + strings.Join(names, ", ") + strictyaml.DidYouMean(unknown, words)
+}
+
+// explainSyntaxError rewords a message of the parser, which lists the tokens of its grammar.
+func explainSyntaxError(message string) string {
+	found, _, _ := strings.Cut(message, " expecting ")
+	if missing, ok := strings.CutPrefix(found, "missing "); ok {
+		missing, _, _ = strings.Cut(missing, " at ")
+		return "syntax error: " + truncate(missing) + " is missing"
+	}
+	if strings.Contains(found, "<EOF>") {
+		return "syntax error: the condition ends too early; complete its last comparison, and close all brackets and quotes"
+	}
+	for _, prefix := range []string{"mismatched input ", "extraneous input ", "no viable alternative at input ", "token recognition error at: "} {
+		if token, ok := strings.CutPrefix(found, prefix); ok {
+			return "syntax error: unexpected " + truncate(token) + "; compare with ==, combine with && and ||, and put text in quotes"
+		}
+	}
+	return "syntax error: " + truncate(message)
 }

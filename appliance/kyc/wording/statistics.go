@@ -2,6 +2,7 @@ package wording
 
 import (
 	"cmp"
+	"strings"
 
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/ruleset"
@@ -37,4 +38,9 @@ func ReviewerReason(code string) string {
 		}
 	}
 	return review.ShortReason(code)
+}
+
+// FailureReason returns a label for the reason why a session ended without a decision. It never comes from a rule.
+func FailureReason(code string) string {
+	return Capitalise(strings.NewReplacer(".", " ", "_", " ").Replace(code))
 }

@@ -46,7 +46,7 @@ func Purpose(code string) string { return lookup(Purposes(), code) }
 // Role returns the name of a role.
 func Role(r access.Role) string {
 	return cmp.Or(map[access.Role]string{
-		access.PlatformAdmin: "Platform administrator", access.TenantAdmin: "Administrator", access.Operator: "Branch",
+		access.PlatformAdmin: "Platform administrator", access.TenantAdmin: "Administrator", access.Operator: "Operator",
 		access.Reviewer: "Reviewer", access.Compliance: "Compliance officer", access.Auditor: "Auditor", access.Monitor: "Monitoring",
 	}[r], string(r))
 }
@@ -88,13 +88,14 @@ func WithoutAdvice(text string) string {
 	return text
 }
 
-// Sentence capitalises s and adds a full stop if needed.
+// Sentence capitalises s, unless it begins with an identifier such as minimum_age, and adds a full stop if needed.
 func Sentence(s string) string {
 	if s == "" {
 		return ""
 	}
 	first := s[:1]
-	if first >= "a" && first <= "z" && (len(s) == 1 || s[1] < 'A' || s[1] > 'Z') {
+	word, _, _ := strings.Cut(s, " ")
+	if first >= "a" && first <= "z" && !strings.Contains(word, "_") && (len(s) == 1 || s[1] < 'A' || s[1] > 'Z') {
 		first = string(first[0] - 'a' + 'A')
 	}
 	if last := s[len(s)-1]; last != '.' && last != '!' && last != '?' {

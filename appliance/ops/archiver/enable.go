@@ -1,6 +1,7 @@
 package archiver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -234,8 +235,8 @@ func checkDisjoint(t Targets, other *command.Backup, own string) error {
 			continue
 		}
 		if !filepath.IsAbs(f.path) {
-			return problem.New(problem.BadValue, "the target must be the absolute path of a folder, or the address of an object store, not %q",
-				f.path).WithField(f.field)
+			return problem.New(problem.BadValue, "the %s must be the absolute path of a folder, or the address of an object store, not %q",
+				cmp.Or(map[string]string{"keys_target": "target for the keys"}[f.field], "target"), f.path).WithField(f.field)
 		}
 		if real, err := filepath.EvalSymlinks(f.path); err == nil {
 			folders[i].path = real

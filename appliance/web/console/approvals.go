@@ -50,6 +50,9 @@ func (v *requestContext) showApprovals() error {
 		return err
 	}
 	p := &ui.Approvals{Form: newForm()}
+	if p.Trouble, err = v.closedRequest(); err != nil {
+		return err
+	}
 	var sessions []string
 	for _, r := range all {
 		if r.Session != "" && len(sessions) == casesPerPage {
@@ -64,7 +67,7 @@ func (v *requestContext) showApprovals() error {
 			a.LinkText = "Review"
 		}
 		if r.Session != "" {
-			describeCaseRequest(&a, &r)
+			v.describeCaseRequest(&a, &r)
 			p.Cases, sessions = append(p.Cases, a), append(sessions, r.Session)
 			continue
 		}
@@ -89,8 +92,29 @@ func (v *requestContext) showApprovals() error {
 	return v.render("Approvals", p)
 }
 
-func describeCaseRequest(a *ui.Approval, r *approval.Request) {
-	a.Link, a.Reasons = "/console/cases/"+state.CaseID(r.Session), reasonBadges(r.Reasons)
+// closedRequest explains what became of the request that the user has just tried to approve or reject, too late. It
+// returns nil if the page's address names none.
+func (v *requestContext) closedRequest() (*ui.Trouble, error) {
+	in := v.r.URL.Query()
+	kind := in.Get("kind")
+	change, err := strconv.ParseUint(in.Get("closed"), 10, 63)
+	if err != nil || !(kind == state.Rules && v.mayOpen("changeRules") || kind == state.Settings && v.mayOpen("changeSettings")) {
+		return nil, nil
+	}
+	d, err := v.Policies.Get(v.ctx(), v.who, kind, nil)
+	if err != nil || d.Standing.Waiting.GetChange() == change {
+		return nil, err
+	}
+	t := &ui.Trouble{Title: "The request no longer awaits approval", Next: "Your answer has changed nothing.",
+		Detail: fmt.Sprintf("It was decided or replaced meanwhile. The active %s are %s.", kind, versionName(d.Standing.Number))}
+	if u := state.FindUnpublished(d.Standing, change); u != nil {
+		t.Detail = fmt.Sprintf("Version %d of the %s was %s.", u.Number, kind, proposalOutcome(u))
+	}
+	return t, nil
+}
+
+func (v *requestContext) describeCaseRequest(a *ui.Approval, r *approval.Request) {
+	a.Link, a.Reasons = "/console/cases/"+state.CaseID(r.Session), v.reasonBadges(r.Reasons)
 	switch r.Kind {
 	case approval.SecondReview:
 		a.Title, a.Icon, a.Text = "Second review", "queue", "One reviewer has decided. A second must decide without seeing that decision."
@@ -146,12 +170,9 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 
 func (v *requestContext) describePolicyRequest(a *ui.Approval, r *approval.Request) {
 	path, n := "/console/"+string(r.Kind), r.Policy.Number
-	name, version := "Settings", fmt.Sprintf("version %d", n)
+	name, version := "Settings", versionName(n)
 	if a.Icon = "sliders"; r.Kind == approval.Rules {
 		name, a.Icon = "Rules", "rules"
-	}
-	if n == 0 {
-		version = "the default"
 	}
 	if r.Policy.Undo {
 		version = "roll back to " + version

@@ -156,7 +156,8 @@ func (v *requestContext) enableBackup() error {
 		KeysKey: text("keys.key"), Authority: text("authority"), TLS12: text("tls12") != ""}
 	p.Replaces = v.backupInSlot(p.Second).Target
 	if p.Target == "" || p.Keys == "" {
-		return &formError{backupSetupTitle, p, problem.New(problem.BadValue, "enter a destination for the data, and one for the keys").WithField("target")}
+		empty := map[bool]string{true: "target", false: "keys_target"}[p.Target == ""]
+		return &formError{backupSetupTitle, p, problem.New(problem.BadValue, "enter a destination for the data, and one for the keys").WithField(empty)}
 	}
 	location := func(name string) backup.Location {
 		return backup.Location{Address: text(name), Access: backup.Credentials{Key: text(name + ".key"), Secret: text(name + ".secret")},

@@ -40,7 +40,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.Headline = headline(c, p)
+	p.Headline = v.headline(c, p)
 	if err := v.addAssignees(p, c); err != nil {
 		return nil, err
 	}
@@ -122,8 +122,8 @@ func caseBadge(c *review.Case, s *session.Session) ui.Badge {
 }
 
 // headline returns why a case needs a review in a few words, or nil if there is nothing to say.
-func headline(c *review.Case, p *ui.Case) *ui.Badge {
-	badges := reasonBadges(c.Reasons)
+func (v *requestContext) headline(c *review.Case, p *ui.Case) *ui.Badge {
+	badges := v.reasonBadges(c.Reasons)
 	if len(badges) == 0 {
 		if p.Origin == "" && p.Decision == nil {
 			return nil

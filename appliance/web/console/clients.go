@@ -98,11 +98,17 @@ func (v *requestContext) showEnrolment(e *admin.Enrolment, err error) error {
 }
 
 func (v *requestContext) createClient(p *ui.Clients, idem *proposal.Idempotency) error {
+	if err := v.checkFirstSubmission(idem); err != nil {
+		return err
+	}
 	p.Name, p.Branch, p.Certificate, p.Roles = v.typed("name"), v.typed("branch"), v.typed("certificate"), v.roleOptions(v.r.PostForm["role"])
 	return v.showEnrolment(v.Admin.CreateClientIn(v.ctx(), v.who, p.Name, p.Branch, v.chosenRoles(), p.Certificate, idem))
 }
 
 func (v *requestContext) rotateClientKey(p *ui.ClientDetail, idem *proposal.Idempotency) error {
+	if err := v.checkFirstSubmission(idem); err != nil {
+		return err
+	}
 	if err := v.checkConfirmed(); err != nil {
 		return err
 	}

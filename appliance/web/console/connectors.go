@@ -75,6 +75,9 @@ func (v *requestContext) testConnector(p *ui.Connectors, idem *proposal.Idempote
 }
 
 func (v *requestContext) addConnectorSecret(p *ui.Connectors, idem *proposal.Idempotency) error {
+	if err := v.checkFirstSubmission(idem); err != nil {
+		return err
+	}
 	name := v.typed("connector")
 	p.TypedName = name
 	secret, err := v.Connectors.AddSecret(v.ctx(), v.who, name, idem)

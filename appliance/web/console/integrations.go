@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -21,6 +22,10 @@ const (
 // newIntegration returns the common part of a page under Integrations, with the tabs that the user may open.
 func (v *requestContext) newIntegration() ui.Integration {
 	p := ui.Integration{Form: newForm()}
+	_ = v.State.View(func(s *state.View) error { // on error, the forms are offered and refuse by themselves
+		p.Upgrading = !s.SupportsKeyRotation() || !s.SupportsStatistics()
+		return nil
+	})
 	for _, tab := range [][2]string{{"openClients", "API clients"}, {"openWebhooks", "Webhooks"}, {"openProvider", "Single sign-on"},
 		{"openConnectors", "Connectors"}} {
 		if path := v.pages[tab[0]].Path; v.mayOpen(tab[0]) {
@@ -66,6 +71,17 @@ func integrationForm[P formPage](title string, load func(*requestContext) (P, er
 		}
 		return nil
 	}
+}
+
+// checkFirstSubmission refuses a repetition of a form that creates a key or secret. The API answers a repeated request
+// with the same secret; in a browser, that would show it to whoever reloads the page.
+func (v *requestContext) checkFirstSubmission(idem *proposal.Idempotency) error {
+	again, err := proposal.LookupReplay(v.State, v.who.Client, idem)
+	if again == nil {
+		return err
+	}
+	return problem.New(problem.Exists, "it was carried out the first time, and a key or secret is shown only once").
+		WithHeading("This form was already sent").WithAdvice("if you did not save it, rotate the key or create a new secret")
 }
 
 // integrationPage returns a handler that shows a page.

@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/web/console"
 	"gatehouse/store/testwait"
+	"gatehouse/ui"
 )
 
 const integrations = "/console/integrations"
@@ -118,8 +119,12 @@ func apiClients(t *testing.T, p *person) {
 	p.post(t, at+"/branch", url.Values{"branch": {"South"}}).want(t, 303)
 
 	p.post(t, at+"/rotate", url.Values{"overlap_hours": {"24"}}).want(t, 400)
-	next := find(t, p.post(t, at+"/rotate", confirmed("overlap_hours", "24")).want(t, 200).page, shownSecret)
-	p.get(t, path).says(t, "Zweigstelle <17>", "South", "Old key expires")
+	rotation := confirmed("overlap_hours", "24")
+	next := find(t, p.post(t, at+"/rotate", rotation).want(t, 200).page, shownSecret)
+	if strings.Contains(p.post(t, at+"/rotate", rotation).want(t, 409).says(t, "already sent").page, next) {
+		t.Error("a reload shows the key again")
+	}
+	p.get(t, path).says(t, "Zweigstelle <17>", "South", "Old key expires", ">Operator<")
 	n.As(key).Create(t)
 	p.post(t, at+"/overlap", confirmed()).want(t, 303)
 	n.As(key).Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
@@ -128,6 +133,24 @@ func apiClients(t *testing.T, p *person) {
 	p.post(t, at+"/revoke", nil).want(t, 400)
 	p.post(t, at+"/revoke", confirmed()).want(t, 303)
 	n.As(next).Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
+}
+
+func TestClientFormsDuringUpgrade(t *testing.T) {
+	look, err := ui.New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	upgrading := ui.Integration{Upgrading: true}
+	for _, p := range []ui.Page{&ui.Clients{Integration: upgrading}, &ui.ClientDetail{Integration: upgrading, Manageable: true}} {
+		var b strings.Builder
+		if err := look.Render(&b, &ui.Shell{}, p); err != nil {
+			t.Fatal(err)
+		}
+		if page := b.String(); !strings.Contains(page, "upgrade is finalised") || strings.Contains(page, "Rotate key") ||
+			strings.Contains(page, "Save branch") {
+			t.Errorf("%T:\n%s", p, page)
+		}
+	}
 }
 
 func singleSignOn(t *testing.T, n *appliancetest.Node) {
@@ -143,7 +166,10 @@ func singleSignOn(t *testing.T, n *appliancetest.Node) {
 	p := somebody(t, n)
 	p.get(t, p.atProvider(t, ""))
 	p.get(t, path).want(t, 200).says(t, "https://"+n.Address()+"/console/provider", "admins</textarea>")
-	p.post(t, path, form()).want(t, 403).says(t, "lock everybody out")
+	refusal := p.post(t, path, form()).want(t, 403).says(t, "Nothing was changed", "lock everybody out", "No administrator can sign in without")
+	if strings.Contains(refusal.page, "The check passed") {
+		t.Error("the refusal is followed by a success")
+	}
 	p.post(t, path+"/remove", confirmed()).want(t, 403).says(t, "lock everybody out")
 
 	local := employ(t, n, n.Home, "Ben Adams", access.TenantAdmin)

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/wording"
 	"gatehouse/ui"
 )
 
@@ -35,11 +33,11 @@ func (v *requestContext) showOverview() error {
 		p.Rankings = append(p.Rankings, r)
 	}
 	if !f.Restricted {
-		top(rank(ui.Ranking{Title: "Top review reasons", Unit: "Cases", Colour: amber, Empty: noReviews}, f.Current.ReviewReasons, nil, review.ShortReason),
+		top(rank(ui.Ranking{Title: "Top review reasons", Unit: "Cases", Colour: amber, Empty: noReviews}, f.Current.ReviewReasons, nil, f.shortReason),
 			"All review reasons")
 	}
 	top(rank(ui.Ranking{Title: "Top retake reasons", Unit: "Retake rate " + m.retakeRate.text(f.Current.Totals), Colour: grey, Empty: noRetakes},
-		f.Current.RetakeReasons, nil, wording.RetakeReason), "All retake reasons")
+		f.Current.RetakeReasons, nil, f.retakeReason), "All retake reasons")
 
 	cluster, err1 := v.clusterGlance()
 	lists, err2 := v.listsGlance()

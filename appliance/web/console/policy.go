@@ -13,6 +13,8 @@ import (
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -93,7 +95,7 @@ func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes
 			At: timeFromNs(w.AtNs), Own: w.By.GetId() == v.who.Client, Changes: v.versionChanges(d.kind, w.Number)}
 	}
 	for _, one := range d.active.Earlier {
-		p.Earlier = append(p.Earlier, ui.PolicyVersion{Version: one.Number, By: v.actorLabel(one.By), At: one.At})
+		p.Earlier = append(p.Earlier, ui.PolicyVersion{Version: one.Number, By: v.actorLabel(one.By), At: one.At, Status: versionStatus(s, one.Number)})
 	}
 	if p.Settings {
 		p.Title, p.MayChange = "Settings", v.mayOpen("changeSettings")
@@ -108,14 +110,51 @@ func (v *requestContext) policyPage(d *policyDraft, mistakes strictyaml.Mistakes
 	return p, err
 }
 
+// versionStatus marks a version that awaits approval or has never been active. It returns "" for any other.
+func versionStatus(s *command.Standing, n uint64) string {
+	if s.Waiting.GetNumber() == n {
+		return "Pending"
+	}
+	for _, u := range slices.Backward(s.Unpublished) {
+		if u.Number == n {
+			return wording.Capitalise(proposalOutcome(u))
+		}
+	}
+	return ""
+}
+
+// proposalOutcome says how a proposal ended. It returns "" if that is not known.
+func proposalOutcome(u *command.Unpublished) string {
+	switch {
+	case u.GetRejected():
+		return "rejected"
+	case u.GetWithdrawn():
+		return "withdrawn"
+	case u.GetReplaced():
+		return "replaced by " + versionName(u.ReplacedBy)
+	}
+	return ""
+}
+
+func versionName(n uint64) string {
+	if n == 0 {
+		return "the default"
+	}
+	return fmt.Sprintf("version %d", n)
+}
+
 // versionChanges lists what activating a version would change. A version that cannot be read must not hide the
 // page, because rolling back or rejecting is the way out.
 func (v *requestContext) versionChanges(kind string, n uint64) []ui.ValueChange {
 	changes, err := v.Policies.Compare(v.ctx(), v.who, kind, n)
+	effect := &policy.WebhookEffect{}
+	if err == nil && kind == state.Settings {
+		effect, err = v.Policies.WebhookEffectOfVersion(v.who.Tenant, &n)
+	}
 	if err != nil {
 		return []ui.ValueChange{{Path: "The versions cannot be compared", Was: "unknown", Is: "unknown"}}
 	}
-	return changeViews(changes)
+	return append(changeViews(changes), webhookChanges(effect)...)
 }
 
 func (v *requestContext) conditionTerms() (terms, signals []ui.Term) {
@@ -150,7 +189,10 @@ func showDraft(p *ui.Policy, d *policyDraft, mistakes strictyaml.Mistakes) {
 		one := ui.DocumentError{Text: m.Text}
 		for _, f := range d.form {
 			if text := f.Explain(m); text != "" {
-				one = ui.DocumentError{Field: fieldName(&f), Label: f.Label, Text: strings.TrimPrefix(text, f.Label+" ")}
+				one = ui.DocumentError{Field: fieldName(&f), Label: f.Label + ":", Text: text}
+				if rest, continues := strings.CutPrefix(text, f.Label+" "); continues {
+					one.Label, one.Text = f.Label, rest
+				}
 			}
 		}
 		p.Mistakes = append(p.Mistakes, one)
@@ -219,7 +261,9 @@ func (v *requestContext) handleDraft(kind string, rebase bool, do func(d *policy
 		if rebase && !d.opened {
 			d.base = d.active
 		}
-		err = d.applyEdits()
+		if err = d.applyEdits(); err != nil {
+			err = v.addOtherMistakes(d, err)
+		}
 	}
 	if err == nil {
 		err = do(d, seen, idem)
@@ -236,6 +280,19 @@ func (v *requestContext) handleDraft(kind string, rebase bool, do func(d *policy
 		return err
 	}
 	return &formError{p.Title, p, err}
+}
+
+// addOtherMistakes adds the mistakes in the rest of a draft to those of inputs that cannot be read, so that the user
+// sees all at once.
+func (v *requestContext) addOtherMistakes(d *policyDraft, err error) error {
+	var unread, others *problem.Problem
+	if !errors.As(err, &unread) || d.text == nil {
+		return err
+	}
+	if _, failed := v.Policies.Check(v.ctx(), v.who, d.kind, d.text); !errors.As(failed, &others) {
+		return err
+	}
+	return problem.InvalidDocument(d.kind, slices.Concat(unread.Mistakes, others.Mistakes))
 }
 
 // parsePolicyForm parses a form, and returns the field that says which state the page showed.
@@ -255,6 +312,9 @@ func undoPolicy(kind string) func(*requestContext) error {
 	return func(v *requestContext) error {
 		return v.handleDraft(kind, false, func(_ *policyDraft, seen uint64, idem *proposal.Idempotency) error {
 			d, err := v.Policies.Restore(v.ctx(), v.who, kind, nil, &seen, idem)
+			if stale := (*problem.Problem)(nil); errors.As(err, &stale) && stale.Kind == problem.Busy {
+				stale.Heading = "The page was out of date"
+			}
 			return v.redirectToPolicy(kind, d, err)
 		})
 	}
@@ -267,7 +327,11 @@ func approvePolicy(kind string) func(*requestContext) error {
 			return err
 		}
 		approve := v.r.PostForm.Get("approve") == "yes"
-		if _, err := v.Policies.ResolveChange(v.ctx(), v.who, kind, change, approve, idem); err != nil {
+		_, err = v.Policies.ResolveChange(v.ctx(), v.who, kind, change, approve, idem)
+		if errors.Is(err, problem.New(problem.NotFound, "")) {
+			return v.redirect(approvalsPath, "kind", kind, "closed", strconv.FormatUint(change, 10))
+		}
+		if err != nil {
 			return err
 		}
 		return v.redirect(v.pageAfterApproval("/console/"+kind), "done", map[bool]string{true: "counts", false: "dropped"}[approve])

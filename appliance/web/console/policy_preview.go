@@ -37,7 +37,9 @@ func dryRunPolicy(kind string) func(*requestContext) error {
 			if err != nil {
 				return err
 			}
-			p.Tried = v.previewOf(d, t, seen)
+			if p.Tried, err = v.previewOf(d, t, seen); err != nil {
+				return err
+			}
 			p.Tried.Beside = beside
 			return v.render(p.Title, p)
 		})
@@ -55,7 +57,7 @@ func (v *requestContext) versionBeside(kind string) (n uint64, err error) {
 	return n, err
 }
 
-func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen uint64) *ui.DryRun {
+func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen uint64) (*ui.DryRun, error) {
 	s := d.active.Standing
 	p := &ui.DryRun{Next: s.Newest + 1, Cases: t.Examples, Sessions: t.Looked, Back: t.Back, More: t.Last, Changes: changeViews(t.Changes),
 		MayOpen: v.mayOpen("openSession")}
@@ -72,8 +74,12 @@ func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen
 		p.Warnings = append(p.Warnings, "This replaces the change that awaits approval.")
 	}
 	if d.kind == state.Settings {
-		if p.Changes = changeViews(d.form.Changes([]byte(d.active.Text), d.text)); t.Settings.Webhooks != nil {
-			p.Warnings = append(p.Warnings, "These settings fix the webhooks: any webhook that they do not list is turned off.")
+		e, err := v.Policies.WebhookEffectOfDraft(v.who.Tenant, t.Settings)
+		if err != nil {
+			return nil, err
+		}
+		if p.Changes = append(changeViews(d.form.Changes([]byte(d.active.Text), d.text)), webhookChanges(e)...); e.Listed != nil {
+			p.Warnings = append(p.Warnings, "These settings fix the webhooks: those that they list are switched on, and all others off.")
 		}
 	}
 	for _, w := range t.Warnings {
@@ -87,7 +93,7 @@ func (v *requestContext) previewOf(d *policyDraft, t *session.DryRunResult, seen
 		p.Differences = append(p.Differences, row)
 	}
 	p.Outcomes, p.Headline = outcomeShifts(t)
-	return p
+	return p, nil
 }
 
 // outcomeShifts counts each outcome before and after, and names the largest effect.
@@ -162,7 +168,8 @@ func changePolicy(kind string) func(*requestContext) error {
 					return v.redirectToPolicy(kind, published, err)
 				}
 			}
-			return problem.New(problem.Busy, "the rules or settings were changed after your preview, so your draft was not published").WithAdvice(advice)
+			return problem.New(problem.Busy, "the rules or settings were changed after your preview, so your draft was not published").
+				WithHeading("The preview is out of date").WithAdvice(advice)
 		})
 	}
 }

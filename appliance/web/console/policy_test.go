@@ -50,7 +50,7 @@ func policies(t *testing.T, p *person, home *appliancetest.Tenant) {
 	}
 	first, second := preview("format: 1\nchanges: {second_person: true}\n"), preview("format: 1\n")
 	p.post(t, "/console/settings", first).want(t, 303)
-	p.post(t, "/console/settings", second).want(t, 409) // somebody was faster
+	p.post(t, "/console/settings", second).want(t, 409).says(t, "The preview is out of date") // somebody was faster
 	for _, path := range []string{"/console/rules", "/console/settings"} {
 		seen := field(t, p.get(t, path).page, path+"/trial", "seen")
 		p.post(t, path+"/undo", url.Values{"seen": {seen}}).want(t, map[string]int{"/console/rules": 404, "/console/settings": 303}[path])
@@ -58,7 +58,7 @@ func policies(t *testing.T, p *person, home *appliancetest.Tenant) {
 	change := url.Values{"change": {field(t, clara.get(t, "/console/settings").page, "/console/settings/approval", "change")}, "approve": {"yes"}}
 	p.post(t, "/console/settings/approval", change).want(t, 409)
 	clara.post(t, "/console/settings/approval", change).want(t, 303)
-	p.post(t, "/console/settings/approval", change).want(t, 404)
+	p.get(t, p.post(t, "/console/settings/approval", change).want(t, 303).header.Get("Location")).says(t, "no longer awaits approval")
 }
 
 // fillSetting replaces the value of a text input, as typing does.

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -120,7 +121,7 @@ func addQueueLinks(p *ui.Queue, in url.Values, w *review.Worklist) {
 func (v *requestContext) queueFilters(f review.Filter, w *review.Worklist) []ui.QueueFilter {
 	reasons, priorities := []ui.Option{{Text: "All reasons"}}, []ui.Option{{Text: "All priorities"}}
 	for _, r := range withChosen(w.Reasons, f.Reason) {
-		reasons = append(reasons, ui.Option{Value: r})
+		reasons = append(reasons, ui.Option{Value: r, Text: v.ownReason(r)})
 	}
 	for _, n := range []string{"1", "2", "3", "4"} {
 		priorities = append(priorities, ui.Option{Value: n, Text: "P" + n})
@@ -186,7 +187,7 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 	}
 	for _, c := range cases {
 		row := ui.QueuedCase{ID: c.ID, Name: labels[c.Session].Name, Reference: labels[c.Session].Reference, Priority: int(c.Triage.GetPriority()),
-			Compliance: c.Desk == state.QueueCompliance, Reasons: reasonBadges(c.Reasons), Source: v.actorName(c.CreatedBy),
+			Compliance: c.Desk == state.QueueCompliance, Reasons: v.reasonBadges(c.Reasons), Source: v.actorName(c.CreatedBy),
 			Due: time.Unix(0, c.DueNs).Sub(v.Now()), Late: c.Late, Owner: v.actorName(c.Owner()), Claimed: c.Claimed()}
 		row.Left = toPercent(float64(row.Due) / float64(max(1, c.DueNs-c.OpenedNs)))
 		if c.Branch != state.BranchNone { // otherwise the sender's name says more
@@ -207,10 +208,10 @@ func (v *requestContext) caseRows(cases []*review.Case) (rows []ui.QueuedCase, e
 }
 
 // reasonBadges returns a badge for each distinct reason, the gravest first.
-func reasonBadges(codes []string) (all []ui.Badge) {
+func (v *requestContext) reasonBadges(codes []string) (all []ui.Badge) {
 	for _, code := range codes {
 		about, _, _ := strings.Cut(code, ".")
-		b := ui.Badge{Text: review.ShortReason(code), Icon: cmp.Or(map[string]string{"document": "id", "selfie": "face", "liveness": "face",
+		b := ui.Badge{Text: v.shortReason(code), Icon: cmp.Or(map[string]string{"document": "id", "selfie": "face", "liveness": "face",
 			"match": "face", "duplicate": "people", "subject": "person", "screening": "shield", "blocklist": "flag"}[about], "warning")}
 		switch {
 		case code == screening.HitReason || code == "blocklist.face":
@@ -234,16 +235,32 @@ func (v *requestContext) reasonText(code string) string {
 	if code == review.NotScreened {
 		return "not screened: no name was read"
 	}
+	if strings.HasPrefix(code, "picture_") { // about a file, such as picture_cut_off
+		return strings.ReplaceAll(code, "_", " ")
+	}
+	return v.ownReason(code)
+}
+
+// shortReason returns the label of a built-in reason code, or else the same text as reasonText.
+func (v *requestContext) shortReason(code string) string {
+	return v.ownReason(review.ShortReason(code))
+}
+
+// retakeReason is like shortReason for the reason of a retake.
+func (v *requestContext) retakeReason(code string) string {
+	return v.ownReason(wording.RetakeReason(code))
+}
+
+// ownReason returns the text of the tenant's rule that has the code. Anything else, such as a label or the code of a
+// rule that was removed, is returned unchanged.
+func (v *requestContext) ownReason(code string) string {
 	if v.reasons == nil {
 		v.reasons = map[string]string{}
 		if p, err := v.Policies.Active(v.who.Tenant); err == nil { // on error, fall back to the codes
 			v.reasons = p.Rules.Texts()
 		}
 	}
-	if text := v.reasons[code]; text != "" {
-		return text
-	}
-	return strings.ReplaceAll(code, "_", " ") // a code about a file, such as picture_cut_off
+	return cmp.Or(v.reasons[code], code)
 }
 
 // claimNextCase claims the most urgent case that the user may take.

@@ -197,6 +197,7 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 	if p.Kind == problem.Forbidden {
 		explainForbidden(&t, p)
 	}
+	t.Title = cmp.Or(p.Heading, t.Title)
 	if p.Kind == problem.NoRoute {
 		t.Title, t.Detail = "There is no such page", ""
 	}

@@ -21,6 +21,10 @@ const ssoTitle = "Single sign-on"
 func (v *requestContext) ssoPage() (*ui.SingleSignOn, error) {
 	origin := v.visitor().Origin
 	p := &ui.SingleSignOn{Integration: v.newIntegration(), Redirect: origin + staff.ProviderPath}
+	var err error
+	if p.LocalAdmin, err = v.Staff.HasLocalAdmin(v.ctx(), v.who); err != nil {
+		return nil, err
+	}
 	row, err := v.Staff.Provider(v.ctx(), v.who)
 	if errors.Is(err, problem.New(problem.NotFound, "")) {
 		fillProviderForm(p, staff.ProviderSettings{})
@@ -109,6 +113,7 @@ func (v *requestContext) saveProvider(p *ui.SingleSignOn, idem *proposal.Idempot
 		}
 	}
 	if _, err := v.Staff.SetProvider(v.ctx(), v.who, n); err != nil {
+		p.Checked = false // "The check passed" would contradict the refusal
 		return err
 	}
 	return v.redirect(ssoPath, "done", "provider-saved")

@@ -43,12 +43,14 @@ type figures struct {
 	*statistics.Report
 	now    time.Time  // in the report's time zone
 	chosen url.Values // the parameters that links pass on
+
+	shortReason, retakeReason func(code string) string // labels, also for the tenant's own rules
 }
 
 // loadFigures runs the query in the page's address. If that fails, the result still describes the query.
 func (v *requestContext) loadFigures() (*figures, error) {
 	in := v.r.URL.Query()
-	f := &figures{chosen: url.Values{}, now: v.Now().UTC()}
+	f := &figures{chosen: url.Values{}, now: v.Now().UTC(), shortReason: v.shortReason, retakeReason: v.retakeReason}
 	for _, name := range []string{"days", "from", "to", "zone", "branch"} {
 		if value := in.Get(name); value != "" {
 			f.chosen.Set(name, value)

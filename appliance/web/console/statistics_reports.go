@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/statistics"
 	"gatehouse/appliance/kyc/wording"
@@ -72,18 +71,18 @@ func fillReasons(p *ui.Reports, f *figures) error {
 	if !f.Restricted {
 		p.Rankings = []ui.Ranking{
 			rank(ui.Ranking{Title: "Review reasons", Unit: "Cases", Colour: amber, Empty: noReviews},
-				now.ReviewReasons, before.ReviewReasons, review.ShortReason),
+				now.ReviewReasons, before.ReviewReasons, f.shortReason),
 			rank(ui.Ranking{Title: "Automatic rejections", Unit: "Verifications", Colour: red, Empty: "The rules rejected nobody in this range."},
-				now.RejectionReasons, before.RejectionReasons, review.ShortReason),
+				now.RejectionReasons, before.RejectionReasons, f.shortReason),
 			rank(ui.Ranking{Title: "Rejections by reviewers", Unit: "Cases", Colour: red, Empty: "Reviewers rejected nobody in this range."},
 				now.ReviewerReasons, before.ReviewerReasons, wording.ReviewerReason),
 		}
 	}
 	p.Rankings = append(p.Rankings,
 		rank(ui.Ranking{Title: "Retake reasons", Unit: "Pictures", Colour: grey, Empty: noRetakes},
-			now.RetakeReasons, before.RetakeReasons, wording.RetakeReason),
+			now.RetakeReasons, before.RetakeReasons, f.retakeReason),
 		rank(ui.Ranking{Title: "Failures", Unit: "Sessions", Colour: grey, Empty: "No session failed in this range."},
-			now.FailureReasons, before.FailureReasons, wording.RetakeReason))
+			now.FailureReasons, before.FailureReasons, wording.FailureReason))
 	p.Method = "A verification can have several reasons, and counts once for each."
 	return nil
 }

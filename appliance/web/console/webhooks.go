@@ -9,7 +9,9 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/ops/webhook"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -25,7 +27,47 @@ func (v *requestContext) webhooksPage() (*ui.Webhooks, error) {
 	for _, w := range all {
 		p.Webhooks = append(p.Webhooks, v.webhookView(w))
 	}
+	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
+	if err != nil {
+		return nil, err
+	}
+	p.Fixed = fixedWebhooks(e)
 	return p, nil
+}
+
+// fixedWebhooks returns the notice that the active settings control the webhooks, or nil if they do not.
+func fixedWebhooks(active *policy.WebhookEffect) *ui.FixedWebhooks {
+	if active.Listed == nil {
+		return nil
+	}
+	return &ui.FixedWebhooks{Undone: webhookChanges(active)}
+}
+
+// webhookChanges names each address that settings switch on or off.
+func webhookChanges(e *policy.WebhookEffect) (all []ui.ValueChange) {
+	for _, address := range e.On {
+		all = append(all, ui.ValueChange{Path: "Webhook " + withoutQuery(address), Was: "gets no events", Is: "switched on"})
+	}
+	for _, address := range e.Off {
+		all = append(all, ui.ValueChange{Path: "Webhook " + withoutQuery(address), Was: "gets events", Is: "switched off"})
+	}
+	return all
+}
+
+// checkDuplicate asks before a second webhook gets an address. The API allows that, and so does the form once the user
+// agrees. own is the webhook that is being changed, if any.
+func (v *requestContext) checkDuplicate(f *ui.WebhookForm, own string) error {
+	all, err := v.Webhooks.Webhooks(v.ctx(), v.who)
+	if err != nil {
+		return err
+	}
+	same := slices.DeleteFunc(all, func(w *webhook.Webhook) bool { return w.Url != f.URL })
+	f.Duplicate = len(same) > 0 && !slices.ContainsFunc(same, func(w *webhook.Webhook) bool { return w.Id == own })
+	if !f.Duplicate || v.typed("duplicate") == "yes" {
+		return nil
+	}
+	return problem.New(problem.Exists, "the receiver could get each event twice, signed with different secrets").WithField("url").
+		WithHeading("A webhook with this address already exists").WithAdvice("change that webhook, or tick the box to use the address twice")
 }
 
 func (v *requestContext) webhookView(w *webhook.Webhook) ui.Webhook {
@@ -48,7 +90,10 @@ func (v *requestContext) webhookPage() (*ui.WebhookDetail, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := v.webhookDetail(w)
+	p, err := v.webhookDetail(w)
+	if err != nil {
+		return nil, err
+	}
 	d, err := v.Webhooks.Deliveries(v.ctx(), v.who, w.Id)
 	if wrong := (*problem.Problem)(nil); d != nil && errors.As(err, &wrong) { // only the leader's attempts are missing
 		p.NoAttempts = toSentence(wrong.Detail)
@@ -76,23 +121,41 @@ func deliveryFailureText(code string) string {
 }
 
 // webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
-func (v *requestContext) webhookDetail(w *webhook.Webhook) *ui.WebhookDetail {
+func (v *requestContext) webhookDetail(w *webhook.Webhook) (*ui.WebhookDetail, error) {
 	p := &ui.WebhookDetail{Integration: v.newIntegration(), WebhookForm: webhookForm(w.Url, w.Types), Webhook: v.webhookView(w)}
-	p.Secret = w.Secret
-	return p
+	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
+	if err != nil {
+		return nil, err
+	}
+	p.Secret, p.Fixed = w.Secret, fixedWebhooks(e)
+	p.Listed = slices.ContainsFunc(e.Listed.GetAll(), func(one *command.Webhook) bool { return one.Url == w.Url })
+	return p, nil
 }
 
 func (v *requestContext) addWebhook(p *ui.Webhooks, idem *proposal.Idempotency) error {
+	if err := v.checkFirstSubmission(idem); err != nil {
+		return err
+	}
 	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"])
+	if err := v.checkDuplicate(&p.WebhookForm, ""); err != nil {
+		return err
+	}
 	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], idem)
 	if err != nil {
 		return err
 	}
-	return v.render(webhooksTitle, v.webhookDetail(w))
+	added, err := v.webhookDetail(w)
+	if err != nil {
+		return err
+	}
+	return v.render(webhooksTitle, added)
 }
 
 func (v *requestContext) changeWebhook(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
 	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"])
+	if err := v.checkDuplicate(&p.WebhookForm, p.ID); err != nil {
+		return err
+	}
 	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.ID, p.URL, v.r.PostForm["event"]); err != nil {
 		return err
 	}
@@ -110,6 +173,9 @@ func (v *requestContext) deleteWebhook(p *ui.WebhookDetail, _ *proposal.Idempote
 }
 
 func (v *requestContext) addWebhookSecret(p *ui.WebhookDetail, idem *proposal.Idempotency) error {
+	if err := v.checkFirstSubmission(idem); err != nil {
+		return err
+	}
 	w, err := v.Webhooks.AddSecret(v.ctx(), v.who, p.ID, idem)
 	if err != nil {
 		return err

@@ -110,7 +110,7 @@ func describeTariff(s *api.TariffStatus) string {
 	var w strings.Builder
 	price := func(v float64) string { return cost.FormatPrice(v) + " " + t.Currency }
 	cli.WriteField(&w, "compute", price(t.ComputeHour)+" an hour")
-	cli.WriteField(&w, "storage", fmt.Sprintf("%s per GB and month, for %d months", price(t.StorageGbMonth), t.StorageMonths))
+	cli.WriteField(&w, "storage", fmt.Sprintf("%s per GB and month, for %s", price(t.StorageGbMonth), cli.Plural(int(t.StorageMonths), "month")))
 	cli.WriteField(&w, "review", price(t.ReviewHour)+" an hour")
 	if t.PricePerCheck > 0 {
 		cli.WriteField(&w, "compared with", price(t.PricePerCheck)+" per check")

@@ -311,8 +311,9 @@ func describePolicyStatus(kind string, p *api.Policy) string {
 	}
 	w.WriteString("\n")
 	if p.Waiting != nil {
-		fmt.Fprintf(&w, "Version %d waits for a second person: proposed by %s at %s; 'gatehouse %s approve %d'\n",
-			p.Waiting.Version, cli.OneLine(p.Waiting.ProposedBy), cli.FormatTime(p.Waiting.ProposedAt), kind, p.Waiting.Change)
+		fmt.Fprintf(&w, "Version %d waits for a second person: proposed by %s at %s.\n",
+			p.Waiting.Version, cli.OneLine(p.Waiting.ProposedBy), cli.FormatTime(p.Waiting.ProposedAt))
+		fmt.Fprintf(&w, "The proposal is change %d, which is not a version number: 'gatehouse %s approve %[1]d'\n", p.Waiting.Change, kind)
 	}
 	for _, v := range p.Earlier {
 		fmt.Fprintf(&w, "  version %-4d %s by %s\n", v.Version, cli.FormatTime(v.CreatedAt), cli.OneLine(v.CreatedBy))

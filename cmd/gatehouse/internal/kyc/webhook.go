@@ -31,8 +31,9 @@ the event is retried after 1 s, 5 s, 30 s, 5 min and 30 min, then every hour for
 After that, the event is kept as undelivered ('gatehouse webhook resend'). An event can
 arrive more than once, always with the same webhook-id.
 
-The URL must begin with https://, and its address must be in a network to which the
-node may send ('gatehouse help run', --webhook-allow).
+The URL must begin with https://; http:// is accepted only for the node itself (localhost
+or a loopback address). Its address must be in a network to which the node may send
+('gatehouse help run', --webhook-allow).
 
 Example:
   gatehouse webhook add https://branch.bank.example/hooks --event session.decided`,
