@@ -10,7 +10,7 @@ import (
 
 func (n *Node) newReports() *reporting.Service {
 	return reporting.New(reporting.Config{Store: n.records, Reviews: n.kyc.Reviews, Screening: n.screening, AuditLog: n.auditLog,
-		Pictures: n.kyc.Sessions, Names: n.staff, Fonts: document.NewFonts(n.FontsDir), Version: n.Version,
+		Pictures: n.kyc.Sessions, BlockReasons: n.kyc.Faces, Names: n.staff, Fonts: document.NewFonts(n.FontsDir), Version: n.Version,
 		Installation: reporting.Installation{Policies: n.policies, Staff: n.staff, Backup: n.archive, Keys: n.keyRotator,
 			NodeSettings: n.auditedSettings, SBOM: n.SBOM}})
 }

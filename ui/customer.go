@@ -80,6 +80,8 @@ type Customer struct {
 	Screening           ScreeningHistory
 	NotScreened         string // why the tenant's customers are not screened, if so
 	OpenCases           []OpenCase
+	TrueMatches         []string        // a heading for each category but PEP
+	Blocked             []TimelineEntry // the blocklist's entries
 	Holds               []CustomerHold
 	Typed               HoldForm
 	MayBlock, MayRelate bool

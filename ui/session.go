@@ -66,6 +66,7 @@ type Result string
 const (
 	Passed      Result = "passed"
 	Failed      Result = "failed"
+	Waived      Result = "waived"
 	Unavailable Result = "not measured"
 )
 

@@ -29,6 +29,8 @@ type User struct {
 	State       string
 	Logins      int    // browsers that are signed in
 	Link        string // invitation link; set only when just created
+	// Demo marks an account that the demo's link has created. It signs in without credentials.
+	Demo bool
 }
 
 // Invitee describes a user to invite.
@@ -152,10 +154,11 @@ func (s *Service) getUser(c access.Caller, user string) (*User, error) {
 
 func (s *Service) toUser(p *userRecord) (*User, error) {
 	u := &User{User: p.User, Login: p.names.Login, Name: p.names.Name, State: IsActive}
+	u.Demo = p.names.Login == "" && p.CreatedBy == p.Id && len(p.External) == 0
 	switch {
 	case p.DisabledNs != 0:
 		u.State = IsDisabled
-	case !p.secrets.hasCredential() && len(p.External) == 0:
+	case !p.secrets.hasCredential() && len(p.External) == 0 && !u.Demo:
 		u.State = IsInvited
 	}
 	return u, s.State.View(func(v *state.View) error {

@@ -6,7 +6,7 @@ import (
 )
 
 // SettingDefaults returns the values that apply to omitted settings, as a document has them, by dotted path.
-// Settings whose default is empty, or is not a single value, are left out.
+// A default that is empty, or is not a single value, is given in words.
 func (k *Manager) SettingDefaults() (map[string]string, error) {
 	packs, err := k.packsInUse()
 	if err != nil {
@@ -18,8 +18,9 @@ func (k *Manager) SettingDefaults() (map[string]string, error) {
 	}
 	all := map[string]string{}
 	for _, f := range form {
-		in := f.Inputs[0]
+		in, name := f.Inputs[0], strings.ReplaceAll(f.Path, "/", ".")
 		if f.Layout != Single || in.Default == "" {
+			all[name] = f.describeDefault()
 			continue
 		}
 		value, err := in.parse(in.Default)
@@ -29,7 +30,18 @@ func (k *Manager) SettingDefaults() (map[string]string, error) {
 		if in.Kind == Switch {
 			value = in.Default == on
 		}
-		all[strings.ReplaceAll(f.Path, "/", ".")] = fmt.Sprint(value)
+		all[name] = fmt.Sprint(value)
 	}
 	return all, nil
+}
+
+func (f *Field) describeDefault() string {
+	if f.Layout != Tuple {
+		return f.Otherwise
+	}
+	var all []string
+	for _, in := range f.Inputs {
+		all = append(all, in.Label+" "+in.Default+" "+in.Unit)
+	}
+	return strings.Join(all, ", ")
 }

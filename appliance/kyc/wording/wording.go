@@ -82,7 +82,7 @@ func Step(action, outcome, reason string) string {
 func WithoutAdvice(text string) string {
 	for _, verb := range []string{"take", "photograph", "scan", "come"} {
 		if fact, _, found := strings.Cut(text, "; "+verb+" "); found {
-			return fact + "."
+			return fact + text[len(strings.TrimSuffix(text, ".")):]
 		}
 	}
 	return text

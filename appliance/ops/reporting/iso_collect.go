@@ -1,14 +1,15 @@
 package reporting
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/account/staff"
@@ -106,7 +107,12 @@ func (s *Service) tenantSettings(tenant string) (map[string]string, error) {
 	if err := json.Unmarshal(b, &sections); err != nil {
 		return nil, err
 	}
-	for _, name := range []string{"thresholds", "documents", "minimum_age", "review", "screening", "changes", "four_eyes"} {
+	harmless := []string{"thresholds", "documents", "minimum_age", "review", "screening", "changes", "four_eyes"}
+	maps.DeleteFunc(all, func(name, _ string) bool {
+		section, _, _ := strings.Cut(name, ".")
+		return !slices.Contains(harmless, section)
+	})
+	for _, name := range harmless {
 		flatten(all, name, sections[name])
 	}
 	all["connectors"] = strconv.Itoa(len(p.Settings.Connectors))
@@ -117,11 +123,13 @@ func (s *Service) tenantSettings(tenant string) (map[string]string, error) {
 func flatten(all map[string]string, name string, value any) {
 	switch v := value.(type) {
 	case map[string]any:
+		if len(v) > 0 {
+			delete(all, name)
+		}
 		for key, one := range v {
 			flatten(all, name+"."+key, one)
 		}
-	case nil:
-		all[name] = cmp.Or(all[name], "default")
+	case nil: // the default stands
 	default:
 		if v == 0.0 && all[name] != "" && name != "minimum_age" { // only there is 0 a value; elsewhere it selects the default
 			return
@@ -159,7 +167,8 @@ func (s *Service) addUsers(ctx context.Context, c access.Caller, r *ISO) error {
 			return err
 		}
 		r.Accounts.Users = append(r.Accounts.Users, Account{Actor: Actor{u.Id, a.Name}, Login: u.Login, Roles: nonNil(a.Roles), State: u.State,
-			Methods:   setKeys(map[string]bool{access.ByAuthenticator: a.Password, access.ByPasskey: len(a.Passkeys) > 0, access.ByProvider: a.Provider}),
+			Methods: setKeys(map[string]bool{access.ByAuthenticator: a.Password, access.ByPasskey: len(a.Passkeys) > 0, access.ByProvider: a.Provider,
+				access.ByDemo: u.Demo}),
 			CreatedAt: timeFromNs(u.CreatedNs), EndedAt: timeFromNs(u.DisabledNs)})
 	}
 	var p *command.Provider

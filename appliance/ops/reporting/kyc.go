@@ -20,6 +20,7 @@ type KYC struct {
 	Customer  Customer   `json:"customer"`
 	Sessions  []*Session `json:"sessions"` // newest first
 	Screening Screening  `json:"screening"`
+	Blocklist []Blocked  `json:"blocklist"`
 	Holds     []Hold     `json:"holds"`
 	AuditLog  []Epoch    `json:"audit_log"`
 }
@@ -39,16 +40,18 @@ type Customer struct {
 
 // Session is a verification or a monitoring record.
 type Session struct {
-	ID          string                       `json:"id"`
-	State       string                       `json:"state"`
-	Failure     string                       `json:"failure,omitempty"`
-	CreatedBy   Actor                        `json:"created_by,omitzero"`
-	CreatedAt   time.Time                    `json:"created_at"`
-	SubmittedAt time.Time                    `json:"submitted_at,omitzero"`
-	FinishedAt  time.Time                    `json:"finished_at,omitzero"`
-	Consent     *Consent                     `json:"consent,omitempty"`
-	Metadata    map[string]string            `json:"metadata,omitempty"`
-	Expected    measurement.ExpectedIdentity `json:"expected,omitzero"`
+	ID          string    `json:"id"`
+	State       string    `json:"state"`
+	Failure     string    `json:"failure,omitempty"`
+	CreatedBy   Actor     `json:"created_by,omitzero"`
+	CreatedAt   time.Time `json:"created_at"`
+	SubmittedAt time.Time `json:"submitted_at,omitzero"`
+	FinishedAt  time.Time `json:"finished_at,omitzero"`
+	// InReviewSince takes the place of FinishedAt while the session waits for a review.
+	InReviewSince time.Time                    `json:"in_review_since,omitzero"`
+	Consent       *Consent                     `json:"consent,omitempty"`
+	Metadata      map[string]string            `json:"metadata,omitempty"`
+	Expected      measurement.ExpectedIdentity `json:"expected,omitzero"`
 	// Monitored is what the bank's file says. Only a monitoring record has it.
 	Monitored         *records.Customer `json:"monitored_customer,omitempty"`
 	MonitoringEndedAt time.Time         `json:"monitoring_ended_at,omitzero"`
@@ -56,6 +59,7 @@ type Session struct {
 	Pictures []Picture `json:"pictures,omitempty"`
 	// PicturesDeleted means that their retention period has ended.
 	PicturesDeleted bool         `json:"pictures_deleted,omitempty"`
+	Retakes         []Retake     `json:"retakes,omitempty"`
 	Document        *Document    `json:"document,omitempty"`
 	Corrections     []Correction `json:"corrections,omitempty"`
 
@@ -64,6 +68,7 @@ type Session struct {
 	Earlier    []*Decision               `json:"earlier_decisions,omitempty"`
 	FaceSearch *measurement.SearchResult `json:"face_search,omitempty"`
 	Screening  *screening.Result         `json:"screening,omitempty"`
+	Screenings []Screened                `json:"screenings,omitempty"`
 	Case       *Case                     `json:"case,omitempty"`
 
 	// brief is set for the older sessions of a long report, which have no pictures and list no passed checks.
@@ -95,6 +100,30 @@ type Picture struct {
 	Omitted      string `json:"omitted,omitempty"`
 }
 
+// Retake is a request for another picture.
+type Retake struct {
+	At     time.Time `json:"at"`
+	By     Actor     `json:"by,omitzero"` // the reviewer; empty if the checks have asked
+	Slot   string    `json:"slot"`
+	Reason string    `json:"reason"`
+	Text   string    `json:"text"`
+}
+
+// The causes of a screening.
+const (
+	causeVerification = "verification"
+	causeCorrection   = "correction"
+	causeMonitoring   = "monitoring"
+)
+
+// Screened is one comparison of names with the lists.
+type Screened struct {
+	At    time.Time         `json:"at"`
+	Cause string            `json:"cause"`
+	Names []string          `json:"names"`
+	Lists map[string]string `json:"lists"` // the version of each
+}
+
 // Document is what was read from an identity document.
 type Document struct {
 	Type   string          `json:"type"`
@@ -111,6 +140,7 @@ type Correction struct {
 
 // Decision is a decision of the rules.
 type Decision struct {
+	At          time.Time             `json:"at,omitzero"`
 	Outcome     string                `json:"outcome"`
 	Score       *float64              `json:"score,omitempty"`
 	Reasons     []records.Reason      `json:"reasons"`
@@ -141,8 +171,11 @@ type Case struct {
 	Steps      []Step `json:"steps"`
 }
 
-// stepNote is the action of a note without a decision.
-const stepNote = "note"
+// The actions that are not among the steps of the stored case.
+const (
+	stepNote   = "note"
+	stepAssign = "assign"
+)
 
 // Step is something that a reviewer did in a case.
 type Step struct {
@@ -159,6 +192,8 @@ type Step struct {
 // Screening is the person's standing with the screening lists, across all sessions.
 type Screening struct {
 	KnownPEP bool `json:"known_pep"`
+	// TrueMatches names the other categories in which a true match stands.
+	TrueMatches []string `json:"true_matches,omitempty"`
 	// Lists holds the versions that are active when the report is made. NotScreened says why they do not suffice.
 	Lists       []screening.Source `json:"active_lists"`
 	NotScreened string             `json:"not_screened,omitempty"`

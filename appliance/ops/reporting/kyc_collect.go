@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -79,6 +80,9 @@ func (s *Service) collectKYC(ctx context.Context, c access.Caller, subject, only
 	if r.Screening, err = s.screeningOf(ctx, c, subject); err != nil {
 		return nil, err
 	}
+	if r.Blocklist, err = s.Blocklist(ctx, c, subject); err != nil {
+		return nil, err
+	}
 	if r.Holds, err = s.Holds(ctx, c, subject); err != nil {
 		return nil, err
 	}
@@ -125,7 +129,7 @@ func (s *Service) screeningOf(ctx context.Context, c access.Caller, subject stri
 	if err != nil {
 		return Screening{}, err
 	}
-	out := Screening{KnownPEP: history.KnownPEP, Lists: []screening.Source{}, History: []ScreeningEvent{}}
+	out := Screening{KnownPEP: history.KnownPEP, TrueMatches: wording.TrueMatches(history.Events), Lists: []screening.Source{}, History: []ScreeningEvent{}}
 	for _, e := range history.Events {
 		out.History = append(out.History, ScreeningEvent{At: e.At, Kind: e.Kind, By: s.actor(c, e.By), Session: e.Session, List: e.List,
 			Version: e.Version, Entry: e.Entry, Name: e.Name, Category: e.Category, Score: e.Score, Rationale: e.Note})

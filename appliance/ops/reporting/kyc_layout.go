@@ -22,6 +22,13 @@ func (r *KYC) layOut() *document.Document {
 	if len(r.Sessions) > 0 {
 		d.Summary = append(d.Summary, r.headline())
 	}
+	for _, match := range r.Screening.TrueMatches {
+		d.Summary = append(d.Summary, document.Notice{Tone: document.Bad, Title: match, Text: "See the screening history."})
+	}
+	if len(r.Blocklist) > 0 {
+		d.Summary = append(d.Summary, document.Notice{Tone: document.Bad, Title: "On the blocklist",
+			Text: "The customer's face has been on the blocklist since " + formatTime(r.Blocklist[0].AddedAt) + "."})
+	}
 	if r.Screening.KnownPEP {
 		d.Summary = append(d.Summary, document.Notice{Tone: document.Warning, Title: "Politically exposed person", Text: "See the screening history."})
 	}
@@ -52,6 +59,7 @@ func (r *KYC) layOut() *document.Document {
 		add(x.kind()+" of "+formatDay(x.CreatedAt), blocks...)
 	}
 	add("Screening history of the customer", r.Screening.blocks()...)
+	add("Blocklist", blocklistTable(r.Blocklist))
 	add("Legal holds", holdsTable(r.Holds))
 	add("Audit log", trailBlocks(r.AuditLog, func(e Event) bool { return !brief[e.Session] })...)
 	return d
@@ -134,6 +142,15 @@ func listsTable(lists []screening.Source) document.Table {
 	for _, l := range lists {
 		t.Rows = append(t.Rows, append([]document.Text{document.Plain(l.List), document.Code(l.Version)},
 			plain(cmp.Or(formatDay(l.Published), "Not stated"), strconv.FormatUint(l.Entries, 10))...))
+	}
+	return t
+}
+
+func blocklistTable(entries []Blocked) document.Table {
+	t := table("No entry on the blocklist is from this customer's sessions.", "Added", "Reason", "Face from")
+	for _, e := range entries {
+		t.Rows = append(t.Rows, []document.Text{{Value: formatTime(e.AddedAt), Note: e.AddedBy.String()},
+			{Value: cmp.Or(e.Reason, "The reason cannot be read"), Note: "Entry " + e.ID}, document.Code(e.Session)})
 	}
 	return t
 }

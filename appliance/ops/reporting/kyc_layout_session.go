@@ -30,7 +30,7 @@ func (x *Session) outcome() document.Notice {
 		Tone: map[string]document.Tone{state.Approved: document.Good, state.Rejected: document.Bad, state.InReview: document.Warning}[x.State]}
 	switch votes := x.votes(); {
 	case x.State == state.InReview:
-		n.Text = "Not decided yet. Waiting for a review of: " + cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
+		n.Text = cmp.Or(x.formerOutcome(), "Not decided yet.") + " Waiting for a review of: " + cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
 	case x.State == state.Erased:
 		n.Text = "The data of this session was deleted."
 	case x.State == state.Expired || x.State == state.Failed:
@@ -51,6 +51,27 @@ func (x *Session) outcome() document.Notice {
 		n.Text += "\nAt the decision of the rules, the customer was not screened: " + d.NotScreened + "."
 	}
 	return n
+}
+
+// formerOutcome describes the decision that stood before the session went back to review, or returns "" if there was none.
+func (x *Session) formerOutcome() (text string) {
+	if d := x.Decision; d != nil && len(x.Earlier) == 0 && (d.Outcome == state.Approved || d.Outcome == state.Rejected) {
+		text = wording.Capitalise(wording.State(d.Outcome)) + " automatically by the rules" + prefixed(" on ", formatTime(d.At))
+	}
+	if x.Case != nil {
+		vote := ""
+		for _, s := range x.Case.Steps {
+			if s.Action == state.StepDecide {
+				vote = fmt.Sprintf("%s by %s on %s", wording.Capitalise(wording.State(s.Outcome)), s.By, formatTime(s.At))
+			} else if s.Action == state.StepReopen {
+				text = cmp.Or(vote, text)
+			}
+		}
+	}
+	if text == "" {
+		return ""
+	}
+	return text + ". Back in review since " + formatTime(x.InReviewSince) + "."
 }
 
 func (c *Case) reasons() []string {
@@ -79,9 +100,9 @@ func (x *Session) votes() (all []string) {
 // parts lays out a session. It leaves out the parts for which there is nothing to say.
 func (x *Session) parts() (all []document.Section) {
 	for _, p := range []document.Section{{Title: "Session and consent", Blocks: []document.Block{x.facts()}},
-		{Title: "Pictures", Blocks: x.pictureBlocks()}, {Title: "Identity data", Blocks: x.identityBlocks()},
+		{Title: "Pictures", Blocks: append(x.pictureBlocks(), x.retakeBlocks()...)}, {Title: "Identity data", Blocks: x.identityBlocks()},
 		{Title: "Decision of the rules", Blocks: x.decisionBlocks()}, {Title: "Manual review", Blocks: x.Case.blocks()},
-		{Title: "Screening", Blocks: screeningBlocks(x.Screening)}, {Title: "Checks", Blocks: x.checkBlocks()}} {
+		{Title: "Screening", Blocks: x.screeningBlocks()}, {Title: "Checks", Blocks: x.checkBlocks()}} {
 		if len(p.Blocks) > 0 {
 			all = append(all, p)
 		}
@@ -95,7 +116,8 @@ func (x *Session) facts() document.Facts {
 		consent = fmt.Sprintf("Given %s, channel %s, text version %s", formatTime(c.GivenAt), c.Channel, c.TextVersion)
 	}
 	all := facts(code("Session ID", x.ID), fact("Started", join(" by ", formatTime(x.CreatedAt), x.CreatedBy.String())),
-		fact("Submitted", formatTime(x.SubmittedAt)), fact("Finished", formatTime(x.FinishedAt)), fact("Monitoring ended", formatTime(x.MonitoringEndedAt)),
+		fact("Submitted", formatTime(x.SubmittedAt)), fact("Finished", formatTime(x.FinishedAt)), fact("In review since", formatTime(x.InReviewSince)),
+		fact("Monitoring ended", formatTime(x.MonitoringEndedAt)),
 		fact("Consent", consent), fact("Expected name", x.Expected.Name), fact("Expected date of birth", x.Expected.Birth))
 	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
 		all = append(all, fact("Metadata: "+key, x.Metadata[key]))
@@ -122,6 +144,18 @@ func (x *Session) pictureBlocks() []document.Block {
 		all = append(all, one)
 	}
 	return []document.Block{all}
+}
+
+func (x *Session) retakeBlocks() []document.Block {
+	if len(x.Retakes) == 0 {
+		return nil
+	}
+	t := table("", "Retake asked for by", "Picture", "Reason")
+	for _, r := range x.Retakes {
+		t.Rows = append(t.Rows, append([]document.Text{{Value: cmp.Or(r.By.String(), "The automatic checks"), Note: formatTime(r.At)}},
+			plain(wording.Slot(r.Slot), r.Text)...))
+	}
+	return []document.Block{t, document.Paragraph("A picture that the automatic checks have refused is not kept once it is replaced.")}
 }
 
 func (x *Session) identityBlocks() (blocks []document.Block) {
@@ -163,7 +197,8 @@ func (x *Session) decisionBlocks() []document.Block {
 	for _, m := range d.Models {
 		models = append(models, fmt.Sprintf("%.16s  %s", m.SHA256, m.Name))
 	}
-	all := facts(fact("Outcome", wording.Capitalise(wording.State(d.Outcome))), fact("Reasons", d.reasonsText()), fact("Score", score),
+	all := facts(fact("Outcome", wording.Capitalise(wording.State(d.Outcome))), fact("Time", formatTime(d.At)),
+		fact("Reasons", d.reasonsText()), fact("Score", score),
 		fact("Assurance", wording.Capitalise(d.Assurance.String())), code("Rules", d.Rules), fact("Settings", cmp.Or(d.Settings, "Built-in")),
 		code("Models (SHA-256)", strings.Join(models, "\n")))
 	for i, e := range x.Earlier {
@@ -184,22 +219,22 @@ func (x *Session) checkBlocks() []document.Block {
 	if x.Decision == nil {
 		return nil
 	}
-	t, passed := table("", "Check", "Value", "Required", "Result"), 0
+	t, counts := table("", "Check", "Value", "Required", "Result"), map[string]int{}
 	for _, c := range x.Decision.Checks {
-		result := document.Text{Value: "Not measured", Tone: document.Muted}
-		switch c.Status {
-		case engine.Passed:
-			if passed++; x.brief {
-				continue
-			}
-			result = document.Text{Value: "Passed", Tone: document.Good}
-		case engine.Failed:
-			result = document.Text{Value: "Failed", Tone: document.Bad}
+		result := c.result()
+		if counts[result.Value]++; x.brief && result.Tone == document.Good {
+			continue
 		}
 		value, required := wording.Measurement(&c.Signal)
-		t.Rows = append(t.Rows, []document.Text{{Value: c.Label, Note: c.Note}, document.Plain(value), document.Plain(required), result})
+		t.Rows = append(t.Rows, []document.Text{{Value: c.Label, Note: wording.Note(&c.Signal)}, document.Plain(value), document.Plain(required), result})
 	}
-	blocks := []document.Block{document.Paragraph(fmt.Sprintf("%d of %d checks passed.", passed, len(x.Decision.Checks)))}
+	summary := fmt.Sprintf("%d of %d checks passed", counts["Passed"], len(x.Decision.Checks))
+	for _, result := range []string{"Failed", "Waived", "Not measured"} {
+		if n := counts[result]; n > 0 {
+			summary += fmt.Sprintf(", %d %s", n, strings.ToLower(result))
+		}
+	}
+	blocks := []document.Block{document.Paragraph(summary + ".")}
 	if len(t.Rows) > 0 {
 		blocks = append(blocks, t)
 	}
@@ -209,14 +244,30 @@ func (x *Session) checkBlocks() []document.Block {
 	return blocks
 }
 
+func (c *Check) result() document.Text {
+	switch {
+	case wording.IsWaived(&c.Signal):
+		return document.Text{Value: "Waived", Tone: document.Warning}
+	case c.Status == engine.Passed:
+		return document.Text{Value: "Passed", Tone: document.Good}
+	case c.Status == engine.Failed:
+		return document.Text{Value: "Failed", Tone: document.Bad}
+	}
+	return document.Text{Value: "Not measured", Tone: document.Muted}
+}
+
 func faceSearchTable(found *measurement.SearchResult) document.Table {
 	t := table("", "Face search", "Faces compared", "Threshold", "Similar faces still on file")
 	add := func(name string, l *measurement.ListResult) {
 		var similar []string
+		digits := 2
 		for _, c := range l.Candidates {
-			similar = append(similar, fmt.Sprintf("%s (%.2f)", c.ID, c.Similarity))
+			digits = max(digits, wording.Digits(c.Similarity, l.Threshold))
 		}
-		t.Rows = append(t.Rows, plain(name, strconv.Itoa(l.Compared), fmt.Sprintf("%.2f", l.Threshold), cmp.Or(strings.Join(similar, "\n"), "None")))
+		for _, c := range l.Candidates {
+			similar = append(similar, fmt.Sprintf("%s (%.*f)", c.ID, digits, c.Similarity))
+		}
+		t.Rows = append(t.Rows, plain(name, strconv.Itoa(l.Compared), fmt.Sprintf("%.*f", digits, l.Threshold), cmp.Or(strings.Join(similar, "\n"), "None")))
 	}
 	add("Customers", &found.Subjects)
 	add("Blocklist", &found.Blocklist)
@@ -243,7 +294,8 @@ func (c *Case) blocks() []document.Block {
 	return append(blocks, t)
 }
 
-func screeningBlocks(r *screening.Result) (blocks []document.Block) {
+func (x *Session) screeningBlocks() (blocks []document.Block) {
+	r := x.Screening
 	if r == nil {
 		return nil
 	}
@@ -256,6 +308,9 @@ func screeningBlocks(r *screening.Result) (blocks []document.Block) {
 	if len(r.Lists) > 0 {
 		blocks = append(blocks, listsTable(r.Lists))
 	}
+	if len(x.Screenings) > 1 || len(x.Screenings) == 1 && x.Screenings[0].Cause != causeVerification {
+		blocks = append(blocks, screeningsTable(x.Screenings))
+	}
 	t := table("No list entry was found.", "List entry found", "Score", "Status")
 	for _, h := range r.Hits {
 		status := hitStatus(&h)
@@ -264,6 +319,21 @@ func screeningBlocks(r *screening.Result) (blocks []document.Block) {
 			document.Plain(fmt.Sprintf("%.2f", h.Score)), status})
 	}
 	return append(blocks, t)
+}
+
+func screeningsTable(all []Screened) document.Table {
+	causes := map[string]string{causeVerification: "At the verification", causeCorrection: "When a reviewer entered the name",
+		causeMonitoring: "By ongoing monitoring"}
+	t := table("", "Screened", "Names", "List versions")
+	for _, one := range all {
+		var lists []string
+		for _, list := range slices.Sorted(maps.Keys(one.Lists)) {
+			lists = append(lists, list+": "+one.Lists[list])
+		}
+		t.Rows = append(t.Rows, append([]document.Text{{Value: causes[one.Cause], Note: formatTime(one.At)}},
+			plain(strings.Join(one.Names, "\n"), strings.Join(lists, "\n"))...))
+	}
+	return t
 }
 
 func hitStatus(h *screening.Hit) document.Text {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -29,6 +30,9 @@ func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Ses
 	if row.State == state.Erased {
 		return x, nil
 	}
+	if row.State == state.InReview {
+		x.InReviewSince, x.FinishedAt = x.FinishedAt, time.Time{}
+	}
 	u, err := s.Store.SubjectKey(c.Tenant, row.Subject)
 	if err != nil {
 		return nil, err
@@ -42,7 +46,10 @@ func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Ses
 	if x.Screening, err = s.Store.Hits(ctx, s.Screening, row, u); err != nil {
 		return nil, err
 	}
-	return x, s.addCase(c, x)
+	if err := s.addCase(c, x); err != nil {
+		return nil, err
+	}
+	return x, s.addLogged(ctx, c, x)
 }
 
 // addInput adds what the bank has sent.
@@ -107,6 +114,9 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 	if x.FaceSearch = detail.Search; x.FaceSearch == nil {
 		return nil
 	}
+	if l := x.FaceSearch.Applicants; l != nil { // after a retake, the search finds the session's own earlier selfie
+		l.Candidates = slices.DeleteFunc(l.Candidates, func(c measurement.Candidate) bool { return c.ID == row.Id })
+	}
 	return s.Store.DropRemovedCandidates(row.Tenant, x.FaceSearch)
 }
 
@@ -147,7 +157,6 @@ func (s *Service) addCase(c access.Caller, x *Session) error {
 			return slices.ContainsFunc(theirs, func(o Step) bool { return o.At.Equal(one.At) && o.By == one.By && o.Action == one.Action })
 		}), theirs...)
 	}
-	slices.SortStableFunc(x.Case.Steps, func(a, b Step) int { return a.At.Compare(b.At) })
 	return nil
 }
 

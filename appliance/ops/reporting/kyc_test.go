@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy"
@@ -27,6 +28,7 @@ import (
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/picture"
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -186,6 +188,24 @@ func TestFirstVoteStaysSecret(t *testing.T) {
 	b.vote(anna, b.refer(), "looks right")
 	check(t, b.report(ben, reporting.JSON), []string{`"secret_vote": true`}, []string{"ANNA", "cli_anna", "looks right", "same_person", "approved"})
 	check(t, b.report(ben, reporting.HTML), []string{"Not decided yet", "stays secret"}, nil)
+}
+
+// The state forgets retakes, assignments and the time of a decision. The report has them from the audit log.
+func TestLoggedEvents(t *testing.T) {
+	b, ctx := newBank(t), t.Context()
+	session := b.refer()
+	record := func(action audit.Action, reason string, facts map[string]string) {
+		e := proposal.Event(officer, action, "session", session)
+		e.Subject, e.Reason, e.Facts = b.subject, reason, facts
+		b.must(nil, b.Cluster.Store.Record(ctx, officer, e))
+	}
+	record(audit.SessionReturn, "selfie.blurred", map[string]string{"slot": "selfie"})
+	record(audit.ReviewAssign, "", map[string]string{"assignee": "cli_ben"})
+	b.vote(anna, session, "")
+	b.vote(ben, session, "")
+	b.must(b.Reviews.Reopen(ctx, officer, state.CaseID(session), "a tip", nil))
+	check(t, b.report(anna, reporting.HTML), []string{"The automatic checks", "blurred", "Assigned the case to BEN", "Approved by BEN on 20",
+		"Back in review since 20", "0 of 1 checks passed, 1 failed."}, []string{"Not decided yet", "Finished"})
 }
 
 func TestRefusals(t *testing.T) {

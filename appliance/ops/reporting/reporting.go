@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/engine/picture"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui/document"
 )
@@ -31,14 +32,15 @@ const maxConcurrent = 2
 
 // Config holds the dependencies of a Service.
 type Config struct {
-	Store     *records.Store
-	Reviews   *review.Service
-	Screening *screening.Service
-	AuditLog  *auditlog.Service
-	Pictures  Pictures
-	Names     Names
-	Fonts     *document.Fonts
-	Version   string
+	Store        *records.Store
+	Reviews      *review.Service
+	Screening    *screening.Service
+	AuditLog     *auditlog.Service
+	Pictures     Pictures
+	Names        Names
+	BlockReasons BlockReasons
+	Fonts        *document.Fonts
+	Version      string
 	// Installation is what the evidence for an audit describes.
 	Installation
 }
@@ -99,7 +101,7 @@ type Head struct {
 	Version      string    `json:"gatehouse_version"`
 }
 
-// Actor is a user or an API client. A node has no name.
+// Actor is a user, an API client or a node.
 type Actor struct {
 	ID   string `json:"id"`
 	Name string `json:"name,omitempty"`
@@ -153,11 +155,14 @@ func (s *Service) newHead(c access.Caller, format string) (Head, error) {
 	return h, err
 }
 
-func (s *Service) actor(c access.Caller, id string) Actor {
-	if id == "" {
+func (s *Service) actor(c access.Caller, who string) Actor {
+	switch {
+	case who == "":
 		return Actor{}
+	case id.Check(id.Node, who) == nil:
+		return Actor{ID: who, Name: "Gatehouse"}
 	}
-	return Actor{ID: id, Name: s.Names.ActorName(c.Tenant, id)}
+	return Actor{ID: who, Name: s.Names.ActorName(c.Tenant, who)}
 }
 
 // timeFromNs returns the zero time for 0, by which the state means "never".

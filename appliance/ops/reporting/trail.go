@@ -42,6 +42,9 @@ func (s *Service) kycTrail(ctx context.Context, r *KYC, own *command.Event) ([]E
 	for _, subject := range append([]string{r.Customer.Subject}, r.Customer.Linked...) {
 		queries = append(queries, auditlog.Query{Subject: subject})
 	}
+	for _, entry := range r.Blocklist {
+		queries = append(queries, auditlog.Query{Subject: entry.subject, Action: string(audit.BlocklistAdd)})
+	}
 	sessions := []string{"", r.Session} // events without a session concern the person
 	if r.Session != "" && r.Sessions[0].Case != nil && r.Sessions[0].Case.DecidedWith != "" {
 		sessions = append(sessions, id.WithKind(id.Session, r.Sessions[0].Case.DecidedWith))

@@ -86,9 +86,6 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		Monitoring: c.Monitoring, AlsoDecides: c.Followers, MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1
-		for i, r := range p.Decision.Reasons {
-			p.Decision.Reasons[i].Text = wording.WithoutAdvice(r.Text)
-		}
 	}
 	if c.Follows != "" {
 		p.Follows = state.CaseID(c.Follows)
@@ -153,6 +150,13 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	}
 	for _, one := range c.Remarks {
 		all = append(all, ui.HistoryEntry{At: one.At, Who: v.actorName(one.By), Text: "added a note", Note: one.Text})
+	}
+	assignments, err := v.Reporting.Assignments(v.ctx(), v.who, c.Session)
+	if err != nil { // a damaged log must not keep a case from its decision
+		all = append(all, ui.HistoryEntry{At: v.Now(), Text: "The assignments cannot be read from the audit log"})
+	}
+	for _, one := range assignments {
+		all = append(all, ui.HistoryEntry{At: one.At, Who: one.By.String(), Text: one.Text})
 	}
 	slices.SortStableFunc(all, func(a, b ui.HistoryEntry) int { return a.At.Compare(b.At) })
 	slices.Reverse(all)

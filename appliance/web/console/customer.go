@@ -104,7 +104,15 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 		return err
 	}
 	p.NotScreened = toSentence(why)
-	if p.Screening, err = v.screeningHistory(p.ID); err != nil {
+	history, err := v.Reviews.HistoryOf(v.who, p.ID)
+	if err != nil {
+		return err
+	}
+	p.Screening, p.TrueMatches = v.historyView(history), wording.TrueMatches(history.Events)
+	for _, match := range p.TrueMatches {
+		p.Badges = append(p.Badges, ui.Status{Text: match, Tone: "bad", Icon: "shield"})
+	}
+	if err := v.addBlocklist(p); err != nil {
 		return err
 	}
 	if p.Holds, err = v.customerHolds(u.Holds); err != nil {
@@ -122,6 +130,20 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 	p.Report = kycReportForm("/console/customers/"+p.ID, p.Purpose)
 	holds, err := v.Reporting.Holds(v.ctx(), v.who, p.ID)
 	finishTimeline(p, holds)
+	return err
+}
+
+// addBlocklist adds the blocklist's entries that were made from the customer's sessions.
+func (v *requestContext) addBlocklist(p *ui.Customer) error {
+	entries, err := v.Reporting.Blocklist(v.ctx(), v.who, p.ID)
+	for _, e := range entries {
+		p.Blocked = append(p.Blocked, ui.TimelineEntry{Status: ui.Status{Text: "Added to the blocklist", Tone: "bad", Icon: "flag"}, At: e.AddedAt,
+			By: e.AddedBy.String(), Note: e.Reason, Session: e.Session})
+	}
+	if len(entries) > 0 {
+		p.Badges = append(p.Badges, ui.Status{Text: "On the blocklist", Tone: "bad", Icon: "flag"})
+		p.Timeline, p.MayBlock = append(p.Timeline, p.Blocked...), false
+	}
 	return err
 }
 

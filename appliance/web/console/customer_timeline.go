@@ -54,6 +54,8 @@ func finishTimeline(p *ui.Customer, holds []reporting.Hold) {
 			status.Tone, status.Icon = "good", "check"
 		case screening.DescribeEvent(state.RecordTrueMatch):
 			status.Tone = "bad"
+		case screening.DescribeEvent(state.RecordAccepted): // the approver's name follows
+			status.Text = "Second approval of the true match"
 		}
 		entry := ui.TimelineEntry{Status: status, At: e.At, By: e.Who, Note: e.Rationale}
 		if e.List != "" {

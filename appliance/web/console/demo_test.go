@@ -50,6 +50,10 @@ func TestDemo(t *testing.T) {
 		t.Errorf("an action that needs a confirmation:\n%s", page)
 	}
 
+	if page := p.get(t, "/console/staff").want(t, 200).page; strings.Count(page, ">active</span>") != 2 {
+		t.Errorf("the two accounts of the demo are not active:\n%s", page)
+	}
+
 	back := p.post(t, "/console/sign-out", nil).want(t, 303).header.Get("Location")
 	p.get(t, "/console/queue").want(t, 303)
 	p.post(t, staffing.DemoPath, url.Values{"secret": {field(t, p.get(t, back).want(t, 200).page, staffing.DemoPath, "secret")}}).want(t, 303)

@@ -146,7 +146,7 @@ func (v *requestContext) formPeriods() *command.Periods {
 // error.
 func (v *requestContext) finishRetentionForm(err error, done string) error {
 	if customer := v.r.PostForm.Get("customer"); err == nil && id.Check(id.Subject, customer) == nil { // the form is on that page
-		return v.redirect("/console/customers/"+customer, "purpose", "legal", "done", done)
+		return v.redirect("/console/customers/"+customer, "purpose", v.r.PostForm.Get("purpose"), "done", done)
 	}
 	if err == nil {
 		return v.redirect(v.pageAfterApproval("/console/retention"), "done", done)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -28,6 +29,9 @@ func (v *requestContext) showSession() error {
 	}
 	p := &ui.Session{ID: s.Id, Status: sessionStatus(s.State), Created: timeFromNs(s.CreatedNs),
 		Finished: timeFromNs(s.FinishedNs), Decision: decisionView(s.Decision), Monitoring: state.IsMonitoring(s.Session)}
+	if s.State == state.InReview { // the time is that of its referral
+		p.Finished = time.Time{}
+	}
 	if session.IsStaff(v.who) { // branch staff can open neither
 		p.Case, p.Customer = s.Case, s.Subject
 	}
@@ -136,11 +140,11 @@ func decisionView(d *records.Decision) *ui.Decision {
 		out.Score = fmt.Sprintf("%.0f of 100", *d.Score)
 	}
 	for _, r := range d.Reasons {
-		if text := toSentence(r.Text); text != "" && !slices.ContainsFunc(out.Reasons, func(o ui.Reason) bool { return o.Text == text }) {
+		if text := toSentence(wording.WithoutAdvice(r.Text)); text != "" && !slices.ContainsFunc(out.Reasons, func(o ui.Reason) bool { return o.Text == text }) {
 			out.Reasons = append(out.Reasons, ui.Reason{Text: text, Rule: r.Rule})
 		}
 	}
-	out.Nearest, out.Settings = counterfactualText(d), d.Settings
+	out.Nearest, out.Settings = wording.Counterfactual(d), d.Settings
 	for i := range d.Signals {
 		m := signalView(&d.Signals[i])
 		if m.Result == ui.Passed && d.Signals[i].Name != ruleset.Match && ruleset.ConnectorOf(d.Signals[i].Name) == "" { // always show these
@@ -152,33 +156,17 @@ func decisionView(d *records.Decision) *ui.Decision {
 	return out
 }
 
-// counterfactualText describes the smallest change that would have led to another outcome, or returns "" if
-// there is none.
-func counterfactualText(d *records.Decision) string {
-	if d.Nearest == nil {
-		return ""
-	}
-	var all []string
-	for _, c := range d.Nearest.Changes {
-		i := slices.IndexFunc(d.Signals, func(s engine.Signal) bool { return s.Name == c.Signal })
-		what := strings.ToLower(ruleset.Label(c.Signal)[:1]) + ruleset.Label(c.Signal)[1:]
-		if c.Value != nil && i >= 0 && d.Signals[i].Value != nil {
-			all = append(all, fmt.Sprintf("a %s of %.2f instead of %.2f", what, *c.Value, *d.Signals[i].Value))
-		} else {
-			all = append(all, "“"+ruleset.Label(c.Signal)+"” passed")
-		}
-	}
-	return fmt.Sprintf("With %s this would be %s.", strings.Join(all, " and "), stateText(d.Nearest.Outcome))
-}
-
 // signalView formats a signal for display.
 func signalView(s *engine.Signal) ui.SignalRow {
-	m := ui.SignalRow{Name: ruleset.Label(s.Name), Note: s.Note, Result: ui.Unavailable}
+	m := ui.SignalRow{Name: ruleset.Label(s.Name), Note: wording.Note(s), Result: ui.Unavailable}
 	switch s.Status {
 	case engine.Passed:
 		m.Result = ui.Passed
 	case engine.Failed:
 		m.Result = ui.Failed
+	}
+	if wording.IsWaived(s) {
+		m.Result = ui.Waived
 	}
 	m.Value, m.Needed = wording.Measurement(s)
 	if s.Value != nil && s.Threshold != nil && wording.IsUnitScale(s.Unit) {

@@ -146,13 +146,13 @@ func (v *requestContext) sessionRows(rows ...*command.Session) (all []ui.Session
 		l := ui.SessionRow{ID: r.Id, Status: sessionStatus(r.State), At: timeFromNs(r.CreatedNs), Monitoring: state.IsMonitoring(r)}
 		for _, code := range r.Reasons {
 			if session.IsStaff(v.who) { // branch users must not see who is suspected of what
-				l.Reasons = append(l.Reasons, v.reasonText(code))
+				l.Reasons = append(l.Reasons, wording.WithoutAdvice(v.reasonText(code)))
 			}
 		}
 		if waits := session.Retakes(r); len(waits) > 0 {
 			l.Reasons = nil
 			for _, one := range waits {
-				l.Reasons = append(l.Reasons, v.reasonText(one.Code))
+				l.Reasons = append(l.Reasons, wording.WithoutAdvice(v.reasonText(one.Code)))
 			}
 		}
 		all = append(all, l)

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 )
@@ -138,7 +139,8 @@ func describeCounterfactual(d *api.Decision) string {
 		case c.Value == nil:
 			all = append(all, c.Signal+" passed")
 		case i >= 0 && d.Signals[i].Value != nil:
-			all = append(all, fmt.Sprintf("%s %.2f instead of %.2f", c.Signal, *c.Value, *d.Signals[i].Value))
+			digits := wording.Digits(*c.Value, *d.Signals[i].Value)
+			all = append(all, fmt.Sprintf("%s %.*f instead of %.*f", c.Signal, digits, *c.Value, digits, *d.Signals[i].Value))
 		}
 	}
 	return fmt.Sprintf("%s, with %s", d.Nearest.Outcome, strings.Join(all, " and "))

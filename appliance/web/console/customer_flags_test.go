@@ -1,0 +1,71 @@
+package console_test
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/id"
+)
+
+// What staff have done about a customer shows in the profile, the case and the reports.
+func TestProfileAndReportsTellAll(t *testing.T) {
+	n := shared.Node(t)
+	home := n.TestTenant(t, "specimens")
+	officer := home.Key(t, access.Compliance)
+	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,Viktor Kolobanov")).Want(t, 201).Text(t, "waiting.id")
+	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
+	officer.AwaitRescreening(t, "watch")
+	of := specimen(t, home)
+	session := id.WithKind(id.Session, of)
+	subject := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
+	profile := "/console/customers/" + subject + "?purpose=compliance"
+	p := employ(t, n, home, "Clara", access.Compliance)
+	n.Clock.Stop(t) // the sign-in must stay recent
+	step := func(name, body string) {
+		officer.Do(t, "POST", "/v1/cases/"+of+"/"+name, appliancetest.JSON(body)).Want(t, 200)
+	}
+
+	officer.Do(t, "POST", "/v1/cases/"+of+"/claim", nil).Want(t, 200)
+	step("identity", `{"name":"Jörg Quellmüller","birth_date":"1961-02-03","document_number":"ZX4471"}`)
+	if strings.Contains(p.get(t, "/console/sessions/"+session).want(t, 200).page, "<dt>Decided") {
+		t.Error("a session in review has the time of a decision")
+	}
+	step("retake", `{"pictures":[{"slot":"selfie","reason":"selfie.blurred"}]}`)
+	if to := p.post(t, "/console/retention/hold", url.Values{"held": {subject}, "customer": {subject}, "reason": {"Inquiry"},
+		"purpose": {"compliance"}}).want(t, 303).header.Get("Location"); !strings.Contains(to, "purpose=compliance") {
+		t.Errorf("placing a hold leads to %s", to)
+	}
+	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
+	report.has(t, "When a reviewer entered the name", "watch: "+version, "Asked for other pictures. Selfie: ")
+	p.get(t, profile).want(t, 200).has(t, `name="purpose" value="compliance"><button class="button compact">Lift`)
+
+	iso := &answer{page: string(officer.Do(t, "GET", "/v1/reports/iso27001", nil).Want(t, 200).Body)}
+	if iso.has(t, "all but visas", "P1 "); strings.Contains(iso.page, `: "default"`) {
+		t.Errorf("a setting has no value: %s", iso.page)
+	}
+}
+
+func TestProfileAndReportShowBlocklist(t *testing.T) {
+	n := shared.Node(t)
+	home := n.Tenant(t)
+	officer := home.Key(t, access.Compliance)
+	duplicate(t, home)
+	of := duplicate(t, home)
+	subject := officer.Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Text(t, "subject")
+	p := employ(t, n, home, "Clara", access.Compliance)
+	n.Clock.Stop(t) // the sign-in must stay recent
+	officer.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "reason", Bytes: []byte("tried stolen cards")},
+		appliancetest.Part{Name: "session", Bytes: []byte(id.WithKind(id.Session, of))})).Want(t, 201)
+	p.post(t, "/console/cases/"+of+"/assign", nil).want(t, 303)
+	p.get(t, "/console/cases/"+of).want(t, 200).has(t, "withdrew the assignment")
+	page := p.get(t, "/console/customers/"+subject+"?purpose=compliance").want(t, 200).
+		has(t, "<b>On the blocklist", "Added to the blocklist</b> by <bdi>", "tried stolen cards").page
+	if strings.Contains(page, "Add to blocklist") {
+		t.Error("the profile offers the blocklist again")
+	}
+	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
+	report.has(t, "On the blocklist", "tried stolen cards", "blocklist.add")
+}
