@@ -30,7 +30,8 @@ func (x *Session) outcome() document.Notice {
 		Tone: map[string]document.Tone{state.Approved: document.Good, state.Rejected: document.Bad, state.InReview: document.Warning}[x.State]}
 	switch votes := x.votes(); {
 	case x.State == state.InReview:
-		n.Text = cmp.Or(x.formerOutcome(), "Not decided yet.") + " Waiting for a review of: " + cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
+		n.Text = cmp.Or(x.formerOutcome(), "Not decided yet.") + " Waiting for a review of: " +
+			cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
 	case x.State == state.Erased:
 		n.Text = "The data of this session was deleted."
 	case x.State == state.Expired || x.State == state.Failed:

@@ -69,3 +69,28 @@ func TestProfileAndReportShowBlocklist(t *testing.T) {
 	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
 	report.has(t, "On the blocklist", "tried stolen cards", "blocklist.add")
 }
+
+// Rescreening sends an approved customer to review, and compliance confirms the sanctions match.
+func TestProfileAndReportShowTrueMatch(t *testing.T) {
+	n := shared.Node(t)
+	home := n.Tenant(t)
+	officer, e := home.Key(t, access.Compliance), appliancetest.Evidence(t)
+	first := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", e.Document, e.Selfie))
+	session, subject := first.Want(t, 200).Text(t, "id"), first.Text(t, "subject")
+	read := officer.Do(t, "GET", "/v1/sessions/"+session+"/result", nil, "Purpose: review").Want(t, 200)
+	file := "id,type,category,name\nw-1,person,sanctions," + read.Text(t, "document.mrz.fields.given_names") + " " + read.Text(t, "document.mrz.fields.surname")
+	form := appliancetest.Form(t, appliancetest.Part{Name: "list", Bytes: []byte("watch")},
+		appliancetest.Part{Name: "file", Kind: "text/csv", Bytes: []byte(file + "\n")})
+	version := officer.Do(t, "POST", "/v1/lists", form).Want(t, 201).Text(t, "waiting.id")
+	officer.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
+	officer.AwaitRescreening(t, "watch")
+	p, at := employ(t, n, home, "Clara", access.Compliance), "/console/cases/"+id.WithKind(id.Case, session)
+	n.Clock.Stop(t) // the sign-in must stay recent
+	p.post(t, at+"/claim", nil).want(t, 303)
+	group := find(t, p.get(t, at).want(t, 200).page, `name="rationale\.(\w+)"`)
+	p.post(t, at+"/hits", url.Values{"judge": {"same " + group}, "rationale." + group: {"Same passport"}}).want(t, 303)
+
+	p.get(t, "/console/customers/"+subject+"?purpose=compliance").want(t, 200).has(t, "<b>Confirmed sanctions match")
+	report := &answer{page: string(officer.Do(t, "GET", "/v1/subjects/"+subject+"/report?format=html", nil, "Purpose: compliance").Want(t, 200).Body)}
+	report.has(t, "Confirmed sanctions match", "Approved automatically by the rules on 20", "By ongoing monitoring", "watch: "+version)
+}

@@ -140,7 +140,8 @@ func decisionView(d *records.Decision) *ui.Decision {
 		out.Score = fmt.Sprintf("%.0f of 100", *d.Score)
 	}
 	for _, r := range d.Reasons {
-		if text := toSentence(wording.WithoutAdvice(r.Text)); text != "" && !slices.ContainsFunc(out.Reasons, func(o ui.Reason) bool { return o.Text == text }) {
+		text := toSentence(wording.WithoutAdvice(r.Text))
+		if text != "" && !slices.ContainsFunc(out.Reasons, func(o ui.Reason) bool { return o.Text == text }) {
 			out.Reasons = append(out.Reasons, ui.Reason{Text: text, Rule: r.Rule})
 		}
 	}
