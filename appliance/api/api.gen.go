@@ -2296,8 +2296,9 @@ type Keys struct {
 
 // KycReport defines model for KycReport.
 type KycReport struct {
-	AuditLog  []ReportPart `json:"audit_log"`
-	CreatedAt time.Time    `json:"created_at"`
+	AuditLog  []ReportPart  `json:"audit_log"`
+	Blocklist *[]ReportPart `json:"blocklist,omitempty"`
+	CreatedAt time.Time     `json:"created_at"`
 
 	// CreatedBy A part of a report (docs/kyc-report.md)
 	CreatedBy ReportPart `json:"created_by"`

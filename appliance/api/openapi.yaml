@@ -6168,6 +6168,7 @@ components:
         customer: {$ref: "#/components/schemas/ReportPart"}
         sessions: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
         screening: {$ref: "#/components/schemas/ReportPart"}
+        blocklist: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
         holds: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
         audit_log: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
     SecurityReport:
