@@ -1149,6 +1149,7 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Statistics"}}
             text/csv: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -2190,6 +2191,7 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/KycReport"}}
             application/pdf: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
             text/html: {schema: {type: string}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
@@ -2508,6 +2510,7 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/KycReport"}}
             application/pdf: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
             text/html: {schema: {type: string}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
@@ -3641,6 +3644,7 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/SecurityReport"}}
             application/pdf: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
             text/html: {schema: {type: string}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
