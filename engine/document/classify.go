@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
 )
 
@@ -101,4 +102,10 @@ func typeByWords(texts []Text) string {
 		}
 	}
 	return Unknown
+}
+
+// readLayout reads the print of a side without an MRZ, and sets its text and type. The layouts in own are
+// tried before the built-in ones.
+func (r *Reader) readLayout(ctx context.Context, s *side, own []*layout.Layout) (layout.Reading, error) {
+	return layout.Reading{Outcome: layout.UnknownLayout}, r.classify(ctx, s, true)
 }

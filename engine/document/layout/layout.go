@@ -1,0 +1,236 @@
+// Package layout finds the holder's data among the printed lines of a document without a machine-readable
+// zone. What to look for is data: a Layout, built in or written by a bank (docs/layouts.md).
+//
+// It must leave a field out rather than guess it, and it never sees a picture.
+package layout
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v4"
+
+	"gatehouse/engine/document/mrz"
+)
+
+// Names of the fields in a Reading. They are those of a document with an MRZ.
+const (
+	Surname    = "surname"
+	GivenNames = "given_names"
+	Birth      = "birth"
+	Number     = "number"
+	Expiry     = "expiry"
+	Issued     = "issued"
+	Sex        = "sex"
+)
+
+// Fields that only a layout has.
+const (
+	fullName       = "name"            // surname and given names in one field
+	personalNumber = "personal_number" // is the number if the document has no other
+	other          = "other"           // captions whose values must not be taken for the holder's data
+)
+
+// Limits of a layout file. The largest built-in layout has about 10 KiB and 300 phrases in a list.
+const (
+	MaxSize    = 64 << 10
+	maxPhrases = 1000 // in one list
+	maxPhrase  = 100  // bytes
+	maxPattern = 200  // bytes
+)
+
+// Orders of the parts of a date, and of a name in one field.
+const (
+	dayFirst     = "day_first"
+	monthFirst   = "month_first"
+	givenFirst   = "given_first"
+	surnameFirst = "surname_first"
+)
+
+// ErrInvalid is wrapped by every error of Parse.
+var ErrInvalid = errors.New("invalid layout")
+
+// Layout describes where one kind of document prints its fields. It is immutable once parsed.
+type Layout struct {
+	// Name identifies the layout in results.
+	Name string
+	// Type and Issuer are empty if the layout serves several.
+	Type, Issuer string
+
+	file     file
+	patterns map[string]*regexp.Regexp // by field
+	shows    *regexp.Regexp
+}
+
+// file is a layout as it is written.
+type file struct {
+	Name     string              `yaml:"name"`
+	Type     string              `yaml:"type"`
+	Issuer   string              `yaml:"issuer"`
+	Base     string              `yaml:"base"`
+	Titles   []string            `yaml:"titles"`
+	Shows    string              `yaml:"shows"`
+	Dates    string              `yaml:"dates"`
+	Names    string              `yaml:"names"`
+	Lifelong bool                `yaml:"lifelong"`
+	Fields   map[string]rule     `yaml:"fields"`
+	Words    map[string][]string `yaml:"words"`
+}
+
+// rule says how one field is found. The ways are tried in this order.
+type rule struct {
+	Labels   []string `yaml:"labels"`
+	Captions []string `yaml:"captions"`
+	Above    string   `yaml:"above"`
+	Anywhere bool     `yaml:"anywhere"`
+	Pattern  string   `yaml:"pattern"`
+}
+
+// Parse reads a layout file. Its errors name the key that is wrong.
+func Parse(data []byte) (*Layout, error) {
+	l, err := parse(data)
+	if err == nil && len(l.file.Titles) == 0 && l.shows == nil {
+		err = errors.New("titles: give a phrase that is printed on this kind of document and on no other")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return l, nil
+}
+
+func parse(data []byte) (*Layout, error) {
+	if len(data) > MaxSize {
+		return nil, fmt.Errorf("the file has %d bytes, and the limit is %d", len(data), MaxSize)
+	}
+	d := yaml.NewDecoder(bytes.NewReader(data))
+	d.KnownFields(true)
+	var f file
+	if err := d.Decode(&f); errors.Is(err, io.EOF) {
+		return nil, errors.New("the file is empty")
+	} else if err != nil {
+		return nil, errors.New(strings.NewReplacer(" in type layout.file", "", " in type layout.rule", "", "layout.", "a ").Replace(err.Error()))
+	}
+	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
+		return nil, errors.New("the file has more than one YAML document: write one file for each layout")
+	}
+	if err := f.check(); err != nil {
+		return nil, err
+	}
+	l := &Layout{Name: f.Name, Type: f.Type, Issuer: f.Issuer, file: f, patterns: map[string]*regexp.Regexp{}}
+	var err error
+	if l.shows, err = compilePattern("shows", f.Shows); err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(f.Fields)) {
+		if err := f.Fields[name].check(name); err != nil {
+			return nil, err
+		}
+		if l.patterns[name], err = compilePattern("fields."+name+".pattern", f.Fields[name].Pattern); err != nil {
+			return nil, err
+		}
+	}
+	return l, nil
+}
+
+var (
+	namePattern  = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
+	labelPattern = regexp.MustCompile(`^[1-9][0-9]?[a-e]?$`)
+	wordsPattern = regexp.MustCompile(`^(month_(0[1-9]|1[0-2])|lifelong|male|female|honorifics|headings|[A-Z]{3})$`)
+)
+
+func (f *file) check() error {
+	switch {
+	case !namePattern.MatchString(f.Name):
+		return fmt.Errorf("name: %q must have 1 to 64 lower-case letters, digits, hyphens or underscores", f.Name)
+	case f.Issuer != "" && !mrz.IsKnownCountry(f.Issuer):
+		return fmt.Errorf("issuer: %q is not a three-letter country code of ICAO Doc 9303", f.Issuer)
+	case len(f.Fields) == 0 && f.Base == "":
+		return errors.New("fields: describe at least one field, or name a base")
+	}
+	for _, key := range slices.Sorted(maps.Keys(f.Words)) {
+		if !wordsPattern.MatchString(key) {
+			return fmt.Errorf("words: %q must be month_01 to month_12, lifelong, male, female, honorifics, headings or a country code", key)
+		}
+		if err := checkPhrases("words."+key, f.Words[key]); err != nil {
+			return err
+		}
+	}
+	return errors.Join(
+		checkChoice("type", f.Type, "identity_card", "driving_licence", "residence_permit"),
+		checkChoice("base", f.Base, "captions", "iso-18013", "aamva"),
+		checkChoice("dates", f.Dates, dayFirst, monthFirst),
+		checkChoice("names", f.Names, givenFirst, surnameFirst),
+		checkPhrases("titles", f.Titles))
+}
+
+func (r rule) check(name string) error {
+	key := "fields." + name
+	for _, label := range r.Labels {
+		if !labelPattern.MatchString(label) {
+			return fmt.Errorf("%s.labels: %q must be a field number such as 1 or 4b", key, label)
+		}
+	}
+	switch {
+	case name == "":
+		return errors.New("fields: a field has no name")
+	case len(r.Labels)+len(r.Captions) == 0 && r.Above == "" && r.Pattern == "":
+		return fmt.Errorf("%s: give labels, captions, above or pattern", key)
+	case r.Anywhere && r.Pattern == "":
+		return fmt.Errorf("%s.anywhere: needs a pattern", key)
+	case r.Above != "" && name != fullName:
+		return fmt.Errorf("%s.above: only the field name can be found by its position", key)
+	case r.Pattern != "" && name != Number && name != personalNumber:
+		return fmt.Errorf("%s.pattern: only number and personal_number have a pattern", key)
+	}
+	return errors.Join(
+		checkChoice("fields", name, Surname, GivenNames, fullName, Birth, Number, personalNumber, Expiry, Issued, Sex, other),
+		checkChoice(key+".above", r.Above, "address", Birth),
+		checkPhrases(key+".captions", r.Captions))
+}
+
+func checkChoice(key, value string, choices ...string) error {
+	if value == "" || slices.Contains(choices, value) {
+		return nil
+	}
+	return fmt.Errorf("%s: %q must be one of %s", key, value, strings.Join(choices, ", "))
+}
+
+func checkPhrases(key string, phrases []string) error {
+	if len(phrases) > maxPhrases {
+		return fmt.Errorf("%s: the list has %d phrases, and the limit is %d", key, len(phrases), maxPhrases)
+	}
+	for i, p := range phrases {
+		if len(p) > maxPhrase || fold(p).key == "" {
+			return fmt.Errorf("%s: phrase %d must have Latin letters or digits, and at most %d bytes", key, i+1, maxPhrase)
+		}
+	}
+	return nil
+}
+
+// compilePattern returns nil for an empty pattern. A pattern matches whole words only, and group 1 is the match.
+func compilePattern(key, pattern string) (*regexp.Regexp, error) {
+	if pattern == "" {
+		return nil, nil
+	}
+	if len(pattern) > maxPattern {
+		return nil, fmt.Errorf("%s: the pattern has %d bytes, and the limit is %d", key, len(pattern), maxPattern)
+	}
+	alone, err := regexp.Compile(pattern)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	if alone.MatchString("") {
+		return nil, fmt.Errorf("%s: the pattern matches an empty text", key)
+	}
+	re, err := regexp.Compile(`(?:^|[^0-9A-Z])(` + pattern + `)(?:$|[^0-9A-Z])`)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", key, err)
+	}
+	return re, nil
+}
