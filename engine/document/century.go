@@ -19,7 +19,7 @@ func (d *Document) resolveDates(lines []printedLine) {
 	}
 	for name, value := range map[string]string{fieldBirth: f.Birth.ISO, fieldExpiry: f.Expiry.ISO} {
 		if field := d.Fields[name]; value != "" && field.Value != value {
-			d.Fields[name] = Field{Value: value}
+			d.Fields[name] = newField(FromMRZ, value)
 		}
 	}
 }

@@ -7,15 +7,6 @@ import (
 	"gatehouse/engine/document/mrz"
 )
 
-// Field is one value of the MRZ.
-type Field struct {
-	Value string `json:"value"`
-	// Visual is the printed text that confirms or contradicts the value.
-	Visual string `json:"visual,omitempty"`
-	// Agreement is empty if the value was not found in the printed text, or was not searched for.
-	Agreement Agreement `json:"agreement,omitempty"`
-}
-
 // Agreement is how a printed text relates to the MRZ's value.
 type Agreement string
 
@@ -75,7 +66,7 @@ func (d *Document) fillFields() {
 		"issuer": f.Issuer, "nationality": f.Nationality, "sex": f.Sex, "issued": f.Issued, "optional": f.Optional, "optional2": f.Optional2,
 	} {
 		if value != "" {
-			d.Fields[name] = Field{Value: value}
+			d.Fields[name] = newField(FromMRZ, value)
 		}
 	}
 }
@@ -185,7 +176,7 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 		if f.agreement == Conflicts && f.slight && poor {
 			f.agreement, f.visual = "", ""
 		}
-		d.Fields[name] = Field{field.Value, f.visual, f.agreement}
+		d.Fields[name] = newField(FromMRZ, field.Value).withPrint(f.visual, f.agreement)
 		d.Print.Compared++
 		switch {
 		case f.agreement.Agrees():

@@ -92,10 +92,18 @@ type Document struct {
 	Trusted bool `json:"trusted"`
 	// Text holds the printed lines that were read.
 	Text []Text `json:"text"`
-	// Fields holds the MRZ's values, and their comparison with the printed text if that was read.
+	// Fields holds the values of all sources.
 	Fields    map[string]Field `json:"fields"`
 	Conflicts []Conflict       `json:"conflicts"`
 	Quality   Quality          `json:"quality"`
+	// Signed lists the sources whose signature by the issuer was verified.
+	Signed []Source `json:"signed,omitempty"`
+	// Layout names the layout by which the printed text of a document without an MRZ was read.
+	Layout string `json:"layout,omitempty"`
+	// OneSided is true if the layout says that the back has neither an MRZ nor data of the holder.
+	OneSided bool `json:"one_sided,omitempty"`
+	// UnsupportedScript is true if the holder's data is printed only in a script that cannot be read.
+	UnsupportedScript bool `json:"unsupported_script,omitempty"`
 	// Place is the location of the MRZ, or nil if there is none.
 	Place *MRZLocation `json:"-"`
 	// Mirrored is true if the picture is a mirror image. Place then refers to the flipped picture.
@@ -109,7 +117,8 @@ type Document struct {
 	// Linked is true if this side's printed text has the number or the names of the document's MRZ.
 	Linked bool `json:"-"`
 
-	today time.Time
+	today    time.Time
+	readings []Reading // what was merged
 }
 
 // MRZLocation is the rectangle of an MRZ in original pixels. Its corners run clockwise from the upper left in

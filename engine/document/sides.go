@@ -24,7 +24,7 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 	switch main := sides[best]; {
 	case o.Text == TextNever:
 	case main.MRZ == nil:
-		err = r.classify(ctx, main, o.Text == TextAlways)
+		best, err = r.readWithoutMRZ(ctx, sides, o)
 	case len(main.MRZ.Hidden) == 0 || o.Text == TextAlways: // Printed text cannot replace hidden characters.
 		err = r.checkPrint(ctx, sides, main, o.Text == TextAlways)
 	}
@@ -32,6 +32,28 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 		return nil, 0, err
 	}
 	return read, best, nil
+}
+
+// readWithoutMRZ reads each side of a document that shows no MRZ. It returns the index of the side with the most
+// printed fields, which then holds the fields of all sides.
+func (r *Reader) readWithoutMRZ(ctx context.Context, sides []*side, o Options) (best int, err error) {
+	for i, s := range sides {
+		if err := r.classify(ctx, s, o.Text == TextAlways); err != nil {
+			return 0, err
+		}
+		if len(s.Fields) > len(sides[best].Fields) {
+			best = i
+		}
+	}
+	for _, s := range sides {
+		if s == sides[best] {
+			continue
+		}
+		for _, reading := range s.readings {
+			sides[best].Merge(reading)
+		}
+	}
+	return best, nil
 }
 
 // reliabilityRank orders readings by how reliable their MRZ is.

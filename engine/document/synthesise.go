@@ -31,7 +31,7 @@ func Synthesise(f mrz.Format, fields *mrz.Fields, today time.Time) (*Document, e
 	d.Print = &PrintCheckResult{Sufficient: true, Legible: true}
 	for _, name := range printedFields {
 		if f, ok := d.Fields[name]; ok {
-			d.Fields[name] = Field{f.Value, f.Value, Confirmed}
+			d.Fields[name] = f.withPrint(f.Value, Confirmed)
 			d.Print.Compared++
 			d.Print.Confirmed++
 		}
