@@ -7110,6 +7110,7 @@ type Session struct {
 	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                                   // of its creator at that time; set by the state
 	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                                                // it has been counted as retaken
 	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"`                      // since when it has waited for its first decision by people; 0: it does not
+	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`                           // the challenge for active authentication
 	MonitoringEndedNs int64                  `protobuf:"varint,60,opt,name=monitoring_ended_ns,json=monitoringEndedNs,proto3" json:"monitoring_ended_ns,omitempty"` // of a monitoring record; 0: it goes on
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -7353,6 +7354,13 @@ func (x *Session) GetInReviewNs() int64 {
 		return x.InReviewNs
 	}
 	return 0
+}
+
+func (x *Session) GetChipNonce() []byte {
+	if x != nil {
+		return x.ChipNonce
+	}
+	return nil
 }
 
 func (x *Session) GetMonitoringEndedNs() int64 {
@@ -13790,7 +13798,7 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\x8f\a\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\xae\a\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -13827,7 +13835,9 @@ const file_command_proto_rawDesc = "" +
 	"\x06branch\x18W \x01(\tR\x06branch\x12\x18\n" +
 	"\aretaken\x18X \x01(\bR\aretaken\x12 \n" +
 	"\fin_review_ns\x18Y \x01(\x03R\n" +
-	"inReviewNs\x12.\n" +
+	"inReviewNs\x12\x1d\n" +
+	"\n" +
+	"chip_nonce\x18n \x01(\fR\tchipNonce\x12.\n" +
 	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\"\xa4\x02\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +

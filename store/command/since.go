@@ -98,6 +98,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"UndoList.loss":                5,
 	"UndoList.before":              5,
 	"Session.expected":             5,
+	"Session.chip_nonce":           5,
 	"Session.back_missing":         5,
 	"Session.monitoring_ended_ns":  5,
 	"SetBackup.second":             5,

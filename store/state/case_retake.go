@@ -29,7 +29,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	found := 0
 	for _, e := range s.Evidence {
 		e.Tries, e.OnArrival, e.Refused = 0, false, "" // tries restart after a decision
-		if why, asked := p.Retakes[e.Slot]; asked {
+		if why, asked := p.Retakes[e.Slot]; asked && LookupSlot(e.Slot).IsPicture() {
 			e.Refused = why
 			found++
 		}

@@ -25,21 +25,6 @@ const (
 // MaxAttempts is the number of worker crashes after which a job fails.
 const MaxAttempts = 3
 
-// MaxTries returns how many captures an evidence slot accepts, or 0 for an unknown slot. The limits (document
-// 3, selfie 3, liveness 2) are too low to try for a lucky pass.
-func MaxTries(slot string) uint32 {
-	switch slot {
-	case "document_front", "document_back", "selfie":
-		return 3
-	case "liveness_frame_1", "liveness_frame_2", "liveness_frame_3", "liveness_frame_4", "liveness_frame_5":
-		return 2
-	}
-	return 0
-}
-
-// RequiredSlots returns the slots that a session must fill before it is submitted.
-func RequiredSlots() []string { return []string{"document_front", "selfie"} }
-
 func (a *applier) createSession(p *command.CreateSession) error {
 	t, err := a.loadTenant()
 	if err != nil {
@@ -107,7 +92,8 @@ func (a *applier) createSession(p *command.CreateSession) error {
 func initialSession(s *command.Session) *command.Session {
 	return &command.Session{Id: s.GetId(), Tenant: s.GetTenant(), Kind: s.GetKind(), Batch: s.GetBatch(), Consent: s.GetConsent(),
 		CreatedBy: s.GetCreatedBy(), CreatedNs: s.GetCreatedNs(), ExpiresNs: s.GetExpiresNs(), TtlNs: s.GetTtlNs(),
-		Retakes: s.GetRetakes(), Ambiguous: s.GetAmbiguous(), Metadata: s.GetMetadata(), Pairs: s.GetPairs(), Expected: s.GetExpected()}
+		Retakes: s.GetRetakes(), Ambiguous: s.GetAmbiguous(), Metadata: s.GetMetadata(), Pairs: s.GetPairs(), Expected: s.GetExpected(),
+		ChipNonce: s.GetChipNonce()}
 }
 
 // loadSession returns a session of the command's tenant. It refuses one that has expired, or is still
@@ -158,7 +144,8 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if i >= 0 {
 		n = s.Evidence[i].Tries + 1
 	}
-	if n > MaxTries(e.GetSlot()) {
+	slot := LookupSlot(e.GetSlot())
+	if n > slot.Tries || !a.isVersionActive(slot.Since) { // earlier releases give an unknown slot no tries
 		return refuse(TriesUsedUp)
 	}
 	if !isValidName(e.Id) || !isValidName(e.Blob) {
@@ -175,7 +162,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		return refuse(Exists)
 	}
 	e.Tries = n
-	if !a.isVersionActive(4) || !s.Retakes || n == MaxTries(e.Slot) { // a reviewer judges the last try, even if it is unusable
+	if !a.isVersionActive(4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
 		e.Refused = ""
 	}
 	e.OnArrival = e.Refused != ""
@@ -223,7 +210,7 @@ func firstSlotToRetake(s *command.Session) string {
 		}
 	}
 	if s.BackMissing != "" {
-		return BackSlot
+		return SlotBack
 	}
 	return ""
 }
@@ -391,7 +378,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 		again = map[string]string{p.Slot: p.Reason}
 	}
 	found := 0
-	for _, e := range s.Evidence {
+	for _, e := range Pictures(s.Evidence) {
 		reason, asked := again[e.Slot]
 		if !asked {
 			continue
@@ -403,8 +390,8 @@ func (a *applier) returnForRetake(p *command.Return) error {
 		e.Refused = reason
 		found++
 	}
-	hasBack := slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == BackSlot })
-	if why := again[BackSlot]; why != "" && !hasBack && s.Retakes && a.isVersionActive(sinceApplicantChecks) {
+	hasBack := EvidenceIn(s, SlotBack) != nil
+	if why := again[SlotBack]; why != "" && !hasBack && s.Retakes && a.isVersionActive(sinceApplicantChecks) {
 		s.BackMissing = why
 		found++
 	}

@@ -10,14 +10,11 @@ const sinceApplicantChecks = 5
 // holder's attributes in rules and settings, and can ask for the other side of an identity card.
 func (v *View) SupportsExpectedIdentity() bool { return v.Version() >= sinceApplicantChecks }
 
-// BackSlot is the only slot that a session can ask for although it has no picture yet.
-const BackSlot = "document_back"
-
 // resolvesMissingBack reports whether a picture for a slot satisfies the request for a missing document back.
 // An unrequested new front also does, because the customer may have switched to a passport.
 func resolvesMissingBack(s *command.Session, slot string) bool {
-	if slot != "document_front" {
-		return slot == BackSlot
+	if slot != SlotFront {
+		return slot == SlotBack
 	}
 	for _, e := range s.Evidence {
 		if e.Slot == slot {

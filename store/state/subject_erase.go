@@ -171,7 +171,7 @@ func (a *applier) eraseSession(u *command.Subject, id string) error {
 	if err := a.deleteSessionData(s); err != nil {
 		return err
 	}
-	s.Metadata, s.Pairs, s.Expected = nil, nil, nil
+	s.Metadata, s.Pairs, s.Expected, s.ChipNonce = nil, nil, nil, nil
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	s.State, s.Evidence, s.Attempt = Erased, nil, s.Attempt+1 // invalidates a running worker's result
 	if u.Outlived {

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -48,6 +49,8 @@ type Evidence struct {
 	Document, DocumentBack, Selfie []byte
 	Frames                         [][]byte
 	Expected                       ExpectedIdentity
+	Chip                           *chip.Files // nil if no chip data was sent
+	Nonce                          []byte      // the challenge that the chip had to answer; nil if there was none
 }
 
 // Result is the result of a verification.

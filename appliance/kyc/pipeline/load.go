@@ -56,14 +56,16 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 			return nil, err
 		}
 		switch e.Slot {
-		case "document_front":
+		case state.SlotFront:
 			in.Document = b
-		case "document_back":
+		case state.SlotBack:
 			in.DocumentBack = b
-		case "selfie":
+		case state.SlotSelfie:
 			in.Selfie = b
 		default:
-			in.Frames = append(in.Frames, b)
+			if state.LookupSlot(e.Slot).Kind == state.FrameSlot {
+				in.Frames = append(in.Frames, b)
+			}
 		}
 	}
 	return in, nil

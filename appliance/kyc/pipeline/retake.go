@@ -5,7 +5,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -33,7 +32,7 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 		}
 		for _, in := range r.Pictures(reason.Signal) {
 			slot := slotOf(in)
-			unsent := !slices.ContainsFunc(row.Evidence, func(e *command.Evidence) bool { return e.Slot == slot })
+			unsent := state.EvidenceIn(row, slot) == nil
 			if again[slot] == "" && (records.TriesLeft(row, slot) > 0 || unsent && askForBack) {
 				again[slot] = reason.Code
 			}
@@ -61,7 +60,7 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 	if refused.Input == measurement.Frame {
 		var frames []string
 		for _, e := range records.SortedEvidence(row.Evidence) {
-			if strings.HasPrefix(e.Slot, records.FramePrefix) && e.Refused == "" {
+			if state.LookupSlot(e.Slot).Kind == state.FrameSlot && e.Refused == "" {
 				frames = append(frames, e.Slot)
 			}
 		}
@@ -90,8 +89,8 @@ func returnEvent(c access.Caller, row *command.Session, slot, reason string) *co
 }
 
 func slotOf(in measurement.Input) string {
-	return map[measurement.Input]string{measurement.DocumentFront: "document_front", measurement.DocumentBack: "document_back",
-		measurement.Selfie: "selfie"}[in]
+	return map[measurement.Input]string{measurement.DocumentFront: state.SlotFront, measurement.DocumentBack: state.SlotBack,
+		measurement.Selfie: state.SlotSelfie}[in]
 }
 
 func inputOf(slot string) measurement.Input {

@@ -105,7 +105,7 @@ func (s *Service) findSource(tenant string, f state.WaitingFace) (from source, e
 			return err
 		}
 		for _, e := range slices.Backward(slices.Concat(c.GetEarlier(), from.session.Evidence)) {
-			if e.Slot == "selfie" {
+			if e.Slot == state.SlotSelfie {
 				from.selfies = append(from.selfies, e)
 			}
 		}

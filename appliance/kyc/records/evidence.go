@@ -10,22 +10,18 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/cluster/replica"
-	"gatehouse/engine/picture"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-const (
-	// FramePrefix starts the slot of a liveness frame; its number follows.
-	FramePrefix = "liveness_frame_"
-	// MaxFrame limits the bytes of a liveness frame. It is more than any video frame needs.
-	MaxFrame = 20 << 20
-)
-
-// MaxEvidence returns the size of the largest session: three pictures and five frames. That is
-// as much as forty sessions with typical phone pictures.
-func MaxEvidence() int64 { return 3*int64(picture.DefaultLimits().Bytes) + 5*MaxFrame }
+// MaxEvidence returns the size of the largest session. That is as much as forty sessions with typical phone pictures.
+func MaxEvidence() (size int64) {
+	for _, s := range state.Slots() {
+		size += s.MaxBytes
+	}
+	return size
+}
 
 // BlobHeader returns the blob header of a session's evidence. The subject's key is not versioned yet.
 func BlobHeader(row *command.Session, e *command.Evidence) blob.Header {
@@ -62,7 +58,7 @@ func (s *Store) OpenEvidence(ctx context.Context, row *command.Session, e *comma
 
 // ReadEvidence reads a stored picture into memory. It does not record the access in the audit log.
 func (s *Store) ReadEvidence(ctx context.Context, row *command.Session, e *command.Evidence) ([]byte, error) {
-	if e.Size > int64(picture.DefaultLimits().Bytes) {
+	if e.Size > state.LookupSlot(e.Slot).MaxBytes {
 		return nil, problem.New(problem.Damaged, "the evidence in %s has an invalid size", e.Slot)
 	}
 	r, err := s.OpenEvidence(ctx, row, e)

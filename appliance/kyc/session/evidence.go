@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -92,7 +91,7 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	if err != nil {
 		return nil, err
 	}
-	glance := up.Slot == "selfie" && row.Retakes && !IsSettled(row.State) && row.State != state.Submitted && records.TriesLeft(row, up.Slot) != 1
+	glance := up.Slot == state.SlotSelfie && row.Retakes && !IsSettled(row.State) && row.State != state.Submitted && records.TriesLeft(row, up.Slot) != 1
 	if c.Test == state.SpecimenTenant {
 		if err := s.recordSpecimen(ctx, row, e, glance); err != nil {
 			return nil, err
@@ -143,10 +142,7 @@ func (s *Service) checkFormat(slot, declared string, head []byte) (class string,
 		return "", 0, problem.New(problem.BadMediaType, "a node of the cluster runs an earlier release, which reads no %s: until it is upgraded send %s",
 			class, format.JoinAlternatives(types)).WithField(slot)
 	}
-	if strings.HasPrefix(slot, records.FramePrefix) {
-		most = min(most, records.MaxFrame)
-	}
-	return class, most, nil
+	return class, min(most, state.LookupSlot(slot).MaxBytes), nil
 }
 
 func tooLargeError(slot string, most int64) error {

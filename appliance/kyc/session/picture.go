@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"io"
-	"slices"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -13,14 +12,6 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
-)
-
-// These are the evidence slots.
-const (
-	Front  = "document_front"
-	Back   = "document_back"
-	Selfie = "selfie"
-	Frame  = records.FramePrefix // followed by its number
 )
 
 // Picture returns a slot's decoded picture, so that only pixels leave the node, never the uploaded bytes. The
@@ -48,11 +39,11 @@ func (s *Service) Face(ctx context.Context, c access.Caller, session string, por
 	if err != nil {
 		return nil, err
 	}
-	face, slot, page := found.Selfie, Selfie, 0
+	face, slot, page := found.Selfie, state.SlotSelfie, 0
 	if portrait {
-		face, slot, page = found.Portrait, Front, max(0, found.Page-1)
-		if page == 1 && slices.ContainsFunc(row.Evidence, func(e *command.Evidence) bool { return e.Slot == Back }) {
-			slot, page = Back, 0
+		face, slot, page = found.Portrait, state.SlotFront, max(0, found.Page-1)
+		if page == 1 && state.EvidenceIn(row, state.SlotBack) != nil {
+			slot, page = state.SlotBack, 0
 		}
 	}
 	if face == nil {
@@ -75,7 +66,7 @@ func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slo
 		return nil, err
 	}
 	defer r.Close()
-	if e.Size > int64(picture.DefaultLimits().Bytes) {
+	if e.Size > state.LookupSlot(e.Slot).MaxBytes {
 		return nil, problem.New(problem.Damaged, "the evidence in %s has an invalid size", slot)
 	}
 	if err := s.store.Memory.Acquire(ctx, e.Size); err != nil {

@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // precheckTimeout limits how long an upload waits for the selfie check. The slowest formats need most of a
@@ -121,7 +122,7 @@ func (s *Service) identifySpecimen(ctx context.Context, slot string, data []byte
 	if err != nil {
 		return nil, err
 	}
-	if o.Shown == specimen.Selfie && slot != "selfie" || o.Shown == specimen.Document && !strings.HasPrefix(slot, "document_") {
+	if o.Shown == specimen.Selfie && slot != state.SlotSelfie || o.Shown == specimen.Document && !strings.HasPrefix(slot, "document_") {
 		return nil, problem.New(problem.NotASpecimen, "the specimen %s represents %s, but was sent as %s", o.Name, o.Shown, slot).WithField(slot).
 			WithAdvice("send it in the slot that it is for, and 'approved' in this one")
 	}

@@ -31,7 +31,7 @@ func Retakes(row *command.Session) (all []Retake) {
 		return nil
 	}
 	if row.BackMissing != "" {
-		all = append(all, Retake{state.BackSlot, row.BackMissing, int(state.MaxTries(state.BackSlot))})
+		all = append(all, Retake{state.SlotBack, row.BackMissing, int(state.MaxTries(state.SlotBack))})
 	}
 	for _, e := range records.SortedEvidence(row.Evidence) {
 		if r := RetakeOf(e); r != nil {
@@ -48,7 +48,7 @@ func AwaitsRetake(row *command.Session) bool {
 
 // triesUsedText returns the message for a slot whose tries are used up.
 func triesUsedText(slot string) string {
-	what := map[string]string{"document_front": "pictures of the document's front",
-		"document_back": "pictures of the document's back", "selfie": "selfies"}[slot]
+	what := map[string]string{state.SlotFront: "pictures of the document's front",
+		state.SlotBack: "pictures of the document's back", state.SlotSelfie: "selfies"}[slot]
 	return fmt.Sprintf("%s %s were sent", map[uint32]string{2: "Two", 3: "Three"}[state.MaxTries(slot)], cmp.Or(what, "pictures for "+slot))
 }

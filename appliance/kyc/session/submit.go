@@ -36,8 +36,8 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 		return problem.New(problem.SubjectErased, "the person was erased")
 	}
 	if row.State == state.Collecting && row.BackMissing != "" {
-		return problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.BackSlot).WithAdvice("upload it as " +
-			state.BackSlot + " and submit again")
+		return problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).WithAdvice("upload it as " +
+			state.SlotBack + " and submit again")
 	}
 	if again := Retakes(row); row.Retakes && len(again) > 0 {
 		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).WithField(again[0].Slot)

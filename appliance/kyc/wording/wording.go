@@ -9,7 +9,6 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/session"
 	"gatehouse/store/state"
 )
 
@@ -51,12 +50,13 @@ func Role(r access.Role) string {
 	}[r], string(r))
 }
 
-// Slot returns the name of the picture in a slot.
+// Slot returns the name of the evidence in a slot.
 func Slot(slot string) string {
-	if n, frame := strings.CutPrefix(slot, session.Frame); frame {
+	if n, frame := strings.CutPrefix(slot, state.FramePrefix); frame {
 		return "Picture " + n + " of the video"
 	}
-	return lookup([]Label{{session.Front, "Document"}, {session.Back, "Document, back"}, {session.Selfie, "Selfie"}}, slot)
+	return lookup([]Label{{state.SlotFront, "Document"}, {state.SlotBack, "Document, back"}, {state.SlotSelfie, "Selfie"},
+		{state.SlotChip, "Chip data"}}, slot)
 }
 
 // Step says what a reviewer did in a step of a case, and why. The reviewer's name belongs before it.

@@ -2,17 +2,15 @@ package reporting
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"image/jpeg"
 	"net/http"
 	"slices"
-	"strings"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/state"
 )
 
 const (
@@ -28,9 +26,9 @@ const (
 // sortPictures puts the document before the selfie, and the frames last.
 func sortPictures(all []Picture) {
 	rank := func(p Picture) int {
-		return -slices.Index([]string{session.Selfie, session.Back, session.Front}, p.Slot)
+		return slices.IndexFunc(state.Slots(), func(s state.Slot) bool { return s.Name == p.Slot })
 	}
-	slices.SortStableFunc(all, func(a, b Picture) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a.Slot, b.Slot)) })
+	slices.SortStableFunc(all, func(a, b Picture) int { return rank(a) - rank(b) })
 }
 
 // addPictures loads the pictures of the newest sessions, and of the one that the customer's identity is from.
@@ -60,7 +58,7 @@ func (s *Service) loadPicture(ctx context.Context, c access.Caller, of string, p
 		return err
 	}
 	side := longSide
-	if strings.HasPrefix(p.Slot, session.Frame) {
+	if state.LookupSlot(p.Slot).Kind == state.FrameSlot {
 		side = frameSide
 	}
 	var b bytes.Buffer

@@ -75,7 +75,7 @@ func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (e
 }
 
 func listPictures(evidence []*command.Evidence, replaced bool) (all []Picture) {
-	for _, e := range evidence {
+	for _, e := range state.Pictures(evidence) {
 		all = append(all, Picture{ID: e.Id, Slot: e.Slot, AddedAt: timeFromNs(e.AddedNs), Replaced: replaced, StoredSHA256: e.Blob})
 	}
 	sortPictures(all)

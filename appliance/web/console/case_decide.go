@@ -39,7 +39,7 @@ func (v *requestContext) addChoices(p *ui.Case, s *session.Session) {
 			p.Approve, p.Reject = slices.DeleteFunc(p.Approve, unfit), slices.DeleteFunc(p.Reject, unfit)
 		}
 	}
-	for _, slot := range []string{session.Front, session.Back, session.Selfie} {
+	for _, slot := range state.SlotsOfKind(state.PictureSlot) {
 		if hasEvidence(s.Session, slot) {
 			p.Retakes = append(p.Retakes, ui.Retake{Slot: slot, Name: wording.Slot(slot), Reasons: v.reasonOptions(review.Retake, slot)})
 		}
@@ -154,7 +154,7 @@ func (v *requestContext) applyDecision(of string, idem *proposal.Idempotency) (*
 		return v.Reviews.Escalate(v.ctx(), v.who, of, note, idem)
 	case askAgain:
 		again := map[string]string{}
-		for _, slot := range []string{session.Front, session.Back, session.Selfie} {
+		for _, slot := range state.SlotsOfKind(state.PictureSlot) {
 			if why := in.Get("again." + slot); why != "" {
 				again[slot] = why
 			}

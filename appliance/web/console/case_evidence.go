@@ -27,7 +27,7 @@ const maxSimilarFaces = 2
 // caller's purpose must be set.
 func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.Case) (*screenedPerson, error) {
 	p.Pictures = uncropped(pictureViews(s.Session, v.who.Purpose, 1), 1)
-	for _, e := range c.Earlier {
+	for _, e := range state.Pictures(c.Earlier) {
 		p.Earlier = append(p.Earlier, ui.Picture{Number: len(p.Pictures) + len(p.Earlier) + 1, Name: wording.Slot(e.Slot),
 			Note: "of " + timeFromNs(e.AddedNs).UTC().Format("2006-01-02 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)})
 	}
@@ -141,7 +141,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 			if theirs != nil {
 				theirs.role = list.name
 				other.Pictures = uncropped(pictureViews(theirs.Session.Session, v.who.Purpose, 1), numbered+1)
-				other.Pictures = slices.DeleteFunc(other.Pictures, func(p ui.Picture) bool { return !strings.Contains(p.Path, "/"+session.Front+"?") })
+				other.Pictures = slices.DeleteFunc(other.Pictures, func(p ui.Picture) bool { return !strings.Contains(p.Path, "/"+state.SlotFront+"?") })
 				numbered += len(other.Pictures)
 				pairs := applicant.pairsWith(theirs, similarityScale(one.Similarity, list.Threshold, ui.Badge{Text: "Above threshold", Tone: "warn"}))
 				if len(p.Pairs) == 0 {

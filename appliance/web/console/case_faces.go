@@ -7,6 +7,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/state"
 	"gatehouse/ui"
 )
 
@@ -19,9 +20,9 @@ type facesOf struct {
 
 // face returns one of the session's two crops, and whether it exists.
 func (f *facesOf) face(view string) (ui.Face, bool) {
-	slot, what := session.Selfie, "Selfie"
+	slot, what := state.SlotSelfie, "Selfie"
 	if view == portraitView {
-		slot, what = session.Front, "Document portrait"
+		slot, what = state.SlotFront, "Document portrait"
 	}
 	out := ui.Face{Path: picturePath(f.Id, view, f.purpose), Alt: what + ": " + f.role, Role: f.role, Name: cmp.Or(f.who.Name, "Name not read"), Link: f.link}
 	if f.who.Birth != "" {

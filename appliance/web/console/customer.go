@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
 	"gatehouse/appliance/kyc/subject"
 	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/command"
@@ -78,7 +77,7 @@ func (v *requestContext) addSessions(p *ui.Customer, u *subject.Profile) error {
 		}
 		if s.Id == u.Label.Source {
 			p.Badges = append(p.Badges, row.Status)
-			if s.State == state.Approved && hasEvidence(s.Session, session.Selfie) {
+			if s.State == state.Approved && hasEvidence(s.Session, state.SlotSelfie) {
 				p.Picture = picturePath(s.Id, faceView, p.Purpose)
 			}
 		}

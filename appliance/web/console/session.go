@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -37,7 +36,7 @@ func (v *requestContext) showSession() error {
 	}
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
 	p.Erased = s.State == state.Erased
-	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && hasEvidence(s.Session, session.Selfie)
+	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && hasEvidence(s.Session, state.SlotSelfie)
 	for _, one := range s.Votes {
 		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason)}
 		if session.IsStaff(v.who) {
@@ -111,13 +110,13 @@ func pictureViews(s *command.Session, purpose string, first int) (all []ui.Pictu
 			all = append(all, ui.Picture{Number: first + len(all), Name: name, Note: note, Path: picturePath(s.Id, view, purpose), Face: face})
 		}
 	}
-	add(hasEvidence(s, session.Front), session.Front, "Document", "", false)
-	add(hasEvidence(s, session.Front) && s.Outcome != "", portraitView, "Portrait", "cut from the document", true)
-	add(hasEvidence(s, session.Selfie) && s.Outcome != "", faceView, "Face", "cut from the selfie", true)
-	add(hasEvidence(s, session.Selfie), session.Selfie, "Selfie", "", false)
-	add(hasEvidence(s, session.Back), session.Back, "Document, back", "", false)
-	for _, e := range slices.SortedFunc(slices.Values(s.Evidence), func(a, b *command.Evidence) int { return strings.Compare(a.Slot, b.Slot) }) {
-		add(strings.HasPrefix(e.Slot, session.Frame), e.Slot, wording.Slot(e.Slot), "", false)
+	add(hasEvidence(s, state.SlotFront), state.SlotFront, "Document", "", false)
+	add(hasEvidence(s, state.SlotFront) && s.Outcome != "", portraitView, "Portrait", "cut from the document", true)
+	add(hasEvidence(s, state.SlotSelfie) && s.Outcome != "", faceView, "Face", "cut from the selfie", true)
+	add(hasEvidence(s, state.SlotSelfie), state.SlotSelfie, "Selfie", "", false)
+	add(hasEvidence(s, state.SlotBack), state.SlotBack, "Document, back", "", false)
+	for _, slot := range state.SlotsOfKind(state.FrameSlot) {
+		add(hasEvidence(s, slot), slot, wording.Slot(slot), "", false)
 	}
 	return all
 }
@@ -128,7 +127,7 @@ func picturePath(session, which, purpose string) string {
 }
 
 func hasEvidence(s *command.Session, slot string) bool {
-	return slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot })
+	return state.EvidenceIn(s, slot) != nil
 }
 
 func decisionView(d *records.Decision) *ui.Decision {

@@ -24,9 +24,9 @@ type evidenceSlot struct{ slot, label, icon, hint string }
 // evidenceSlots returns the files of the forms for a new verification and for a retake, in their order.
 func evidenceSlots() []evidenceSlot {
 	return []evidenceSlot{
-		{session.Front, "Document, front", "id", "The whole page or side with the photo. A scan may have both sides."},
-		{session.Back, "Document, back", "id", "For an identity card or a residence permit."},
-		{session.Selfie, "Selfie", "camera", "The customer alone, with the whole head and some space around it."},
+		{state.SlotFront, "Document, front", "id", "The whole page or side with the photo. A scan may have both sides."},
+		{state.SlotBack, "Document, back", "id", "For an identity card or a residence permit."},
+		{state.SlotSelfie, "Selfie", "camera", "The customer alone, with the whole head and some space around it."},
 	}
 }
 

@@ -252,9 +252,9 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	if c.State == state.CaseDecided {
 		out.Review = reviewResponse(state.Votes(c.Case))
 	}
-	if len(c.Earlier) > 0 {
+	if earlier := state.Pictures(c.Earlier); len(earlier) > 0 {
 		all := []api.Evidence{}
-		for _, e := range c.Earlier {
+		for _, e := range earlier {
 			all = append(all, evidenceResponse(e))
 		}
 		out.EarlierPictures = &all

@@ -6,11 +6,11 @@ import (
 	"io"
 	"mime"
 	"mime/multipart"
-	"slices"
 	"strings"
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/state"
 )
 
 // maxBufferedPictures limits the memory per request for pictures that precede the "session" part. It fits three of
@@ -92,7 +92,7 @@ func (f *formReader) readSessionPart(early *bufferedPictures) ([]byte, error) {
 // checkPicture accepts a part if it is one of a verification's pictures and not a duplicate.
 func (f *formReader) checkPicture(p *multipart.Part) (out formPicture, err error) {
 	out.slot, out.body = p.FormName(), p
-	if !slices.Contains([]string{"document_front", "document_back", "selfie"}, out.slot) {
+	if state.LookupSlot(out.slot).Kind != state.PictureSlot {
 		return out, problem.New(problem.UnknownMember, "unknown part %.80q", out.slot).WithField(strings.ToValidUTF8(out.slot, "?"))
 	}
 	if f.seen[out.slot] {

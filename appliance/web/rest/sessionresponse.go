@@ -54,7 +54,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		own := api.Metadata(x.Metadata)
 		out.Metadata = &own
 	}
-	for _, e := range x.Evidence {
+	for _, e := range state.Pictures(x.Evidence) {
 		out.Evidence = append(out.Evidence, evidenceResponse(e))
 	}
 	if again := session.Retakes(x.Session); len(again) > 0 {

@@ -166,11 +166,16 @@ func (w *Writer) evidence(session, subject, slot string) (*command.Command, erro
 			Route: "PUT /v1/sessions/{session}/evidence/{slot}", Openings: Bytes(max(0, w.Openings[Evidence]-len(slot)))})
 }
 
-// captures returns the number of captures that a session accepts, by slot (state.MaxTries). With the command
-// that creates the session, they make twenty.
+// captures returns the number of pictures that a session accepts, by slot. With the command that creates the
+// session, they make twenty.
 func captures() map[string]int {
-	return map[string]int{"document_front": 3, "document_back": 3, "selfie": 3,
-		"liveness_frame_1": 2, "liveness_frame_2": 2, "liveness_frame_3": 2, "liveness_frame_4": 2, "liveness_frame_5": 2}
+	all := map[string]int{}
+	for _, s := range state.Slots() {
+		if s.IsPicture() {
+			all[s.Name] = int(s.Tries)
+		}
+	}
+	return all
 }
 
 // Source returns a generator of one client's commands.
