@@ -128,6 +128,7 @@ type Verifier struct {
 	engine *engine.Engine
 	second *engine.Engine // computes the selfie's second template; may be nil
 	policy *ruleset.Policy
+	trust  Trust
 	now    func() time.Time
 	// slots limits concurrent verifications to the engine's workers plus two. One extra keeps the cores busy
 	// between verifications, and one is for a tenant with none running (package jobs); more would only hold
