@@ -1104,7 +1104,10 @@ type ApiVersion string
 
 // Assurance What a decision rests on. Later releases add values for stronger evidence
 type Assurance struct {
-	// Document How the document was checked. `visual`: from pictures, which a good forgery passes
+	// CloningExcluded Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time
+	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
+
+	// Document How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with
 	//
 	// Example: visual
 	Document string `json:"document"`
@@ -1114,7 +1117,7 @@ type Assurance struct {
 	// Example: uploaded_photo
 	Presence string `json:"presence"`
 
-	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests
+	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA
 	Waived *[]string `json:"waived,omitempty"`
 }
 
@@ -1592,6 +1595,34 @@ type Cases struct {
 
 	// Overdue Open cases of the desk that were not decided in time
 	Overdue int `json:"overdue"`
+}
+
+// ChipReport What was found of the document's chip. Only for the roles reviewer and compliance
+type ChipReport struct {
+	// Clone Active authentication: `excluded`, `suspected`, `not_checked` or `not_supported`
+	Clone string `json:"clone"`
+
+	// CrlChecked Whether the trust store had a CRL of the CSCA's country
+	CrlChecked bool `json:"crl_checked"`
+
+	// Csca Subject of the CSCA that certified the signer
+	Csca *string `json:"csca,omitempty"`
+
+	// Matched Whether the face match used the chip's portrait
+	Matched bool `json:"matched"`
+
+	// Mrz The lines of DG1, if the chip is authentic
+	Mrz *[]string `json:"mrz,omitempty"`
+
+	// Problem Why the chip is not authentic
+	Problem  *string    `json:"problem,omitempty"`
+	SignedAt *time.Time `json:"signed_at,omitempty"`
+
+	// Signer Subject of the document signer's certificate
+	Signer *string `json:"signer,omitempty"`
+
+	// Status Passive authentication: `authentic`, `unknown_csca`, `unsupported`, `revoked`, `tampered`, `invalid_signer` or `malformed`
+	Status string `json:"status"`
 }
 
 // Client defines model for Client.
@@ -3212,6 +3243,9 @@ type ResendRequest struct {
 
 // Result The data read from the document and measured on the face. Similar faces and hits of screening lists are shown only to the roles reviewer and compliance, the former without people erased since.
 type Result struct {
+	// Chip What was found of the document's chip. Only for the roles reviewer and compliance
+	Chip *ChipReport `json:"chip,omitempty"`
+
 	// Document What was read from the document, as `gatehouse document read --json` prints it
 	Document DocumentData `json:"document"`
 

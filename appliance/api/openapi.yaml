@@ -5115,9 +5115,24 @@ components:
       description: What a decision rests on. Later releases add values for stronger evidence
       required: [document, presence]
       properties:
-        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes", example: visual}
+        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with", example: visual}
+        cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
         presence: {type: string, description: "What shows that the person was there. `uploaded_photo`: a photograph that the client supplied, with passive liveness", example: uploaded_photo}
-        waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests"}
+        waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
+    ChipReport:
+      type: object
+      description: What was found of the document's chip. Only for the roles reviewer and compliance
+      required: [status, clone, crl_checked, matched]
+      properties:
+        status: {type: string, description: "Passive authentication: `authentic`, `unknown_csca`, `unsupported`, `revoked`, `tampered`, `invalid_signer` or `malformed`"}
+        problem: {type: string, description: Why the chip is not authentic}
+        clone: {type: string, description: "Active authentication: `excluded`, `suspected`, `not_checked` or `not_supported`"}
+        signer: {type: string, description: Subject of the document signer's certificate}
+        csca: {type: string, description: Subject of the CSCA that certified the signer}
+        signed_at: {type: string, format: date-time}
+        crl_checked: {type: boolean, description: Whether the trust store had a CRL of the CSCA's country}
+        mrz: {type: array, items: {type: string}, description: "The lines of DG1, if the chip is authentic"}
+        matched: {type: boolean, description: Whether the face match used the chip's portrait}
     NearestDecision:
       type: object
       description: "The smallest change of the signals that would have led to another outcome. Only for the roles reviewer and compliance; absent if there is none nearby"
@@ -5166,6 +5181,7 @@ components:
         session: {type: string}
         document: {$ref: "#/components/schemas/DocumentData"}
         print: {type: array, items: {$ref: "#/components/schemas/PrintedField"}, description: "Absent if no MRZ was found, and in results of earlier releases"}
+        chip: {$ref: "#/components/schemas/ChipReport"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
         earlier_session: {type: string, description: The session in which this customer was last approved with another name or date of birth; only for the roles reviewer and compliance}
         monitored_customer: {$ref: "#/components/schemas/MonitoredCustomer"}

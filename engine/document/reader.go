@@ -67,6 +67,8 @@ func (r *Reader) Networks() []*onnx.Network {
 type Options struct {
 	// Today resolves two-digit years.
 	Today time.Time
+	// Chip holds the lines of an authentic chip's DG1, which settle a doubtful reading of the MRZ. It may be nil.
+	Chip []string
 	// Text selects how much of the printed text to read.
 	Text TextMode
 }
@@ -116,6 +118,9 @@ type Document struct {
 	Sides int `json:"-"`
 	// Linked is true if this side's printed text has the number or the names of the document's MRZ.
 	Linked bool `json:"-"`
+
+	// corrected names the printed fields whose reading a chip has corrected.
+	corrected []string
 
 	today    time.Time
 	readings []Reading // what was merged

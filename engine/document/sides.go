@@ -21,6 +21,7 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 			best = i
 		}
 	}
+	sides[best].correctMRZ(o.Chip)
 	switch main := sides[best]; {
 	case o.Text == TextNever:
 	case main.MRZ == nil:

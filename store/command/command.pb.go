@@ -1488,6 +1488,8 @@ type Complete struct {
 	Screened           *Screened              `protobuf:"bytes,13,opt,name=screened,proto3" json:"screened,omitempty"`                                               // none: no name was read
 	Pack               string                 `protobuf:"bytes,14,opt,name=pack,proto3" json:"pack,omitempty"`                                                       // name of the model pack that decided
 	Observed           *Observation           `protobuf:"bytes,87,opt,name=observed,proto3" json:"observed,omitempty"`
+	Assurance          string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // how the document was checked, for webhooks; empty: visually
+	CloningExcluded    bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	Alerts             []*ScreeningRecord     `protobuf:"bytes,40,rep,name=alerts,proto3" json:"alerts,omitempty"`     // for the person's screening history
 	Delisted           []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"` // of an approval: true matches that the screened lists no longer have
 	unknownFields      protoimpl.UnknownFields
@@ -1627,6 +1629,20 @@ func (x *Complete) GetObserved() *Observation {
 		return x.Observed
 	}
 	return nil
+}
+
+func (x *Complete) GetAssurance() string {
+	if x != nil {
+		return x.Assurance
+	}
+	return ""
+}
+
+func (x *Complete) GetCloningExcluded() bool {
+	if x != nil {
+		return x.CloningExcluded
+	}
+	return false
 }
 
 func (x *Complete) GetAlerts() []*ScreeningRecord {
@@ -7098,16 +7114,18 @@ type Session struct {
 	Outcome           string                 `protobuf:"bytes,16,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Reasons           []string               `protobuf:"bytes,17,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	Failure           string                 `protobuf:"bytes,18,opt,name=failure,proto3" json:"failure,omitempty"`
-	Revision          uint64                 `protobuf:"varint,19,opt,name=revision,proto3" json:"revision,omitempty"`                                              // the entry that changed it last
-	Deaths            uint32                 `protobuf:"varint,20,opt,name=deaths,proto3" json:"deaths,omitempty"`                                                  // workers that died over it
-	Ambiguous         bool                   `protobuf:"varint,26,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                                            // two persons on file have its reference
-	Metadata          []byte                 `protobuf:"bytes,27,opt,name=metadata,proto3" json:"metadata,omitempty"`                                               // the bank's own, sealed
-	Pairs             [][]byte               `protobuf:"bytes,28,rep,name=pairs,proto3" json:"pairs,omitempty"`                                                     // blind indexes by which its pairs are found
-	Expected          []byte                 `protobuf:"bytes,29,opt,name=expected,proto3" json:"expected,omitempty"`                                               // whom the document should name, sealed
-	BackMissing       string                 `protobuf:"bytes,30,opt,name=back_missing,json=backMissing,proto3" json:"back_missing,omitempty"`                      // why document_back is asked for, while it has no picture
-	TtlNs             int64                  `protobuf:"varint,21,opt,name=ttl_ns,json=ttlNs,proto3" json:"ttl_ns,omitempty"`                                       // how long evidence may be collected: at first, and after each RETURN
-	Retakes           bool                   `protobuf:"varint,22,opt,name=retakes,proto3" json:"retakes,omitempty"`                                                // a picture that cannot be judged decides nothing: another one is asked for
-	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                                   // of its creator at that time; set by the state
+	Revision          uint64                 `protobuf:"varint,19,opt,name=revision,proto3" json:"revision,omitempty"`                         // the entry that changed it last
+	Deaths            uint32                 `protobuf:"varint,20,opt,name=deaths,proto3" json:"deaths,omitempty"`                             // workers that died over it
+	Ambiguous         bool                   `protobuf:"varint,26,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                       // two persons on file have its reference
+	Metadata          []byte                 `protobuf:"bytes,27,opt,name=metadata,proto3" json:"metadata,omitempty"`                          // the bank's own, sealed
+	Pairs             [][]byte               `protobuf:"bytes,28,rep,name=pairs,proto3" json:"pairs,omitempty"`                                // blind indexes by which its pairs are found
+	Expected          []byte                 `protobuf:"bytes,29,opt,name=expected,proto3" json:"expected,omitempty"`                          // whom the document should name, sealed
+	BackMissing       string                 `protobuf:"bytes,30,opt,name=back_missing,json=backMissing,proto3" json:"back_missing,omitempty"` // why document_back is asked for, while it has no picture
+	TtlNs             int64                  `protobuf:"varint,21,opt,name=ttl_ns,json=ttlNs,proto3" json:"ttl_ns,omitempty"`                  // how long evidence may be collected: at first, and after each RETURN
+	Retakes           bool                   `protobuf:"varint,22,opt,name=retakes,proto3" json:"retakes,omitempty"`                           // a picture that cannot be judged decides nothing: another one is asked for
+	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                              // of its creator at that time; set by the state
+	Assurance         string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`                       // as in its last Complete
+	CloningExcluded   bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                                                // it has been counted as retaken
 	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"`                      // since when it has waited for its first decision by people; 0: it does not
 	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`                           // the challenge for active authentication
@@ -7340,6 +7358,20 @@ func (x *Session) GetBranch() string {
 		return x.Branch
 	}
 	return ""
+}
+
+func (x *Session) GetAssurance() string {
+	if x != nil {
+		return x.Assurance
+	}
+	return ""
+}
+
+func (x *Session) GetCloningExcluded() bool {
+	if x != nil {
+		return x.CloningExcluded
+	}
+	return false
 }
 
 func (x *Session) GetRetaken() bool {
@@ -9802,15 +9834,17 @@ func (x *Secret) GetCreatedNs() int64 {
 
 // Notice tells a webhook of a session. It holds no personal data.
 type Notice struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Type    string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
-	Session string                 `protobuf:"bytes,3,opt,name=session,proto3" json:"session,omitempty"`
-	State   string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
-	Outcome string                 `protobuf:"bytes,5,opt,name=outcome,proto3" json:"outcome,omitempty"`
-	AtNs    int64                  `protobuf:"varint,6,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
-	SinceNs int64                  `protobuf:"varint,7,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // in the outbox: at_ns, or when it was sent again
-	Case    string                 `protobuf:"bytes,11,opt,name=case,proto3" json:"case,omitempty"`                      // of a session that people must decide, or have
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Type            string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
+	Session         string                 `protobuf:"bytes,3,opt,name=session,proto3" json:"session,omitempty"`
+	State           string                 `protobuf:"bytes,4,opt,name=state,proto3" json:"state,omitempty"`
+	Outcome         string                 `protobuf:"bytes,5,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	AtNs            int64                  `protobuf:"varint,6,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	SinceNs         int64                  `protobuf:"varint,7,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // in the outbox: at_ns, or when it was sent again
+	Case            string                 `protobuf:"bytes,11,opt,name=case,proto3" json:"case,omitempty"`                      // of a session that people must decide, or have
+	Assurance       string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`           // of a decided session
+	CloningExcluded bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	// Once it was given up.
 	GivenUpNs     int64  `protobuf:"varint,8,opt,name=given_up_ns,json=givenUpNs,proto3" json:"given_up_ns,omitempty"`
 	Failure       string `protobuf:"bytes,9,opt,name=failure,proto3" json:"failure,omitempty"`
@@ -9903,6 +9937,20 @@ func (x *Notice) GetCase() string {
 		return x.Case
 	}
 	return ""
+}
+
+func (x *Notice) GetAssurance() string {
+	if x != nil {
+		return x.Assurance
+	}
+	return ""
+}
+
+func (x *Notice) GetCloningExcluded() bool {
+	if x != nil {
+		return x.CloningExcluded
+	}
+	return false
 }
 
 func (x *Notice) GetGivenUpNs() int64 {
@@ -13342,7 +13390,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xaa\x05\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xf3\x05\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -13359,7 +13407,9 @@ const file_command_proto_rawDesc = "" +
 	"\bidentity\x18\f \x01(\fR\bidentity\x127\n" +
 	"\bscreened\x18\r \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\x12\x12\n" +
 	"\x04pack\x18\x0e \x01(\tR\x04pack\x12:\n" +
-	"\bobserved\x18W \x01(\v2\x1e.gatehouse.command.ObservationR\bobserved\x12:\n" +
+	"\bobserved\x18W \x01(\v2\x1e.gatehouse.command.ObservationR\bobserved\x12\x1c\n" +
+	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
+	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12:\n" +
 	"\x06alerts\x18( \x03(\v2\".gatehouse.command.ScreeningRecordR\x06alerts\x127\n" +
 	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\"&\n" +
 	"\bScreened\x12\x1a\n" +
@@ -13798,7 +13848,7 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\xae\a\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\xf7\a\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -13832,7 +13882,9 @@ const file_command_proto_rawDesc = "" +
 	"\fback_missing\x18\x1e \x01(\tR\vbackMissing\x12\x15\n" +
 	"\x06ttl_ns\x18\x15 \x01(\x03R\x05ttlNs\x12\x18\n" +
 	"\aretakes\x18\x16 \x01(\bR\aretakes\x12\x16\n" +
-	"\x06branch\x18W \x01(\tR\x06branch\x12\x18\n" +
+	"\x06branch\x18W \x01(\tR\x06branch\x12\x1c\n" +
+	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
+	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12\x18\n" +
 	"\aretaken\x18X \x01(\bR\aretaken\x12 \n" +
 	"\fin_review_ns\x18Y \x01(\x03R\n" +
 	"inReviewNs\x12\x1d\n" +
@@ -14057,7 +14109,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
-	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\x8c\x02\n" +
+	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\xd5\x02\n" +
 	"\x06Notice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -14066,7 +14118,9 @@ const file_command_proto_rawDesc = "" +
 	"\aoutcome\x18\x05 \x01(\tR\aoutcome\x12\x13\n" +
 	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x12\x19\n" +
 	"\bsince_ns\x18\a \x01(\x03R\asinceNs\x12\x12\n" +
-	"\x04case\x18\v \x01(\tR\x04case\x12\x1e\n" +
+	"\x04case\x18\v \x01(\tR\x04case\x12\x1c\n" +
+	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
+	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12\x1e\n" +
 	"\vgiven_up_ns\x18\b \x01(\x03R\tgivenUpNs\x12\x18\n" +
 	"\afailure\x18\t \x01(\tR\afailure\x12\x16\n" +
 	"\x06status\x18\n" +

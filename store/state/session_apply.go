@@ -334,6 +334,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	a.countResult(s, p)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
+	s.Assurance, s.CloningExcluded = p.Assurance, p.CloningExcluded
 	if err := a.store(results, key(a.Tenant, s.Id), p.Result); err != nil {
 		return err
 	}

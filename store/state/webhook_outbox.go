@@ -67,7 +67,7 @@ func (a *applier) notifyWebhooks(s *command.Session) (err error) {
 	}
 	n := &command.Notice{Id: a.webhookEventID(s.Id), Type: what, Session: s.Id, State: s.State, AtNs: a.ProposedAtNs, SinceNs: a.ProposedAtNs}
 	if what == EventDecided {
-		n.Outcome = s.State
+		n.Outcome, n.Assurance, n.CloningExcluded = s.State, s.Assurance, s.CloningExcluded
 	}
 	if a.get(cases, key(s.Tenant, s.Id)) != nil {
 		n.Case = CaseID(s.Id)

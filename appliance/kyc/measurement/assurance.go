@@ -5,6 +5,8 @@ package measurement
 type Assurance struct {
 	// Document names how the document was checked.
 	Document string `json:"document"`
+	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
+	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 	// Presence names what shows that the person was there.
 	Presence string `json:"presence"`
 	// Waived lists the checks that failed and were waived by the operator.
@@ -14,24 +16,37 @@ type Assurance struct {
 // These are the values of an Assurance.
 const (
 	VisualCheck   = "visual"         // pictures of the document were checked
+	ChipCheck     = "chip"           // the issuer's signature proves the document's data and portrait
 	UploadedPhoto = "uploaded_photo" // the caller supplied a photo, which was checked for passive liveness
 	SpecimenCheck = "specimen"
+	TestCSCA      = "test_csca" // the chip was signed under the test CSCA, whose key is public
 )
 
 // PictureAssurance returns the assurance of a decision that is based on uploaded pictures alone.
 func PictureAssurance() Assurance { return Assurance{Document: VisualCheck, Presence: UploadedPhoto} }
 
+// IsCloningExcluded reports whether the chip is proven to be the original.
+func (a Assurance) IsCloningExcluded() bool { return a.CloningExcluded != nil && *a.CloningExcluded }
+
 // String describes the assurance for people. It passes on values that only a newer release knows.
 func (a Assurance) String() string {
 	document, presence := a.Document, a.Presence
-	if document == VisualCheck {
+	switch {
+	case document == VisualCheck:
 		document = "visually"
+	case document == ChipCheck && a.IsCloningExcluded():
+		document = "by its chip (cloning excluded)"
+	case document == ChipCheck:
+		document = "by its chip (cloning not excluded)"
 	}
 	if presence == UploadedPhoto {
 		presence = "an uploaded photograph"
 	}
 	text := "document checked " + document + ", presence from " + presence
 	for _, check := range a.Waived {
+		if check == TestCSCA {
+			check = "CSCA"
+		}
 		text += "; " + check + " check WAIVED"
 	}
 	return text

@@ -23,36 +23,38 @@ const (
 	suspiciousMotion      = 1.25 * face.CopyMotion
 )
 
-// compare checks whether the portrait and the selfie show the same person, and whether they are the same
-// picture.
-func (w *verification) compare(ctx context.Context) error {
+// compare compares the selfie with the printed portrait and the chip's.
+func (w *verification) compare(ctx context.Context) (err error) {
 	defer func() { w.picture = nil }()
-	if w.portrait == nil || w.selfie == nil {
-		return nil
+	if w.portrait != nil && w.selfie != nil {
+		if w.comparison, w.copied, err = w.compareSelfie(ctx, w.portrait); err != nil {
+			return err
+		}
 	}
-	c, err := w.v.engine.Faces.Compare(w.portrait.template, w.selfie.template)
-	if err != nil {
-		return err
-	}
-	w.comparison, w.copied = &c, &copyCheck{}
-	if !c.Match && !c.Review {
-		return nil
+	return w.compareWithChip(ctx)
+}
+
+// compareSelfie checks whether a portrait and the selfie show the same person, and whether they are the same
+// picture.
+func (w *verification) compareSelfie(ctx context.Context, portrait *alignedFace) (*face.Comparison, *copyCheck, error) {
+	c, err := w.v.engine.Faces.Compare(portrait.template, w.selfie.template)
+	if err != nil || !c.Match && !c.Review {
+		return &c, &copyCheck{}, err
 	}
 	defer w.clock.startStage("copy")()
-	o, err := face.Superimpose(w.portrait.aligned, w.selfie.aligned)
+	o, err := face.Superimpose(portrait.aligned, w.selfie.aligned)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	w.copied.overlay, w.copied.isCopy = &o, o.IsCopy()
+	copied := &copyCheck{overlay: &o, isCopy: o.IsCopy()}
 	suspiciousSimilarity := c.Threshold + suspiciousShare*(1-c.Threshold)
-	if w.copied.isCopy || c.Similarity < suspiciousSimilarity || o.Motion > suspiciousMotion || o.Correlation < suspiciousCorrelation {
-		return nil
+	if copied.isCopy || c.Similarity < suspiciousSimilarity || o.Motion > suspiciousMotion || o.Correlation < suspiciousCorrelation {
+		return &c, copied, nil
 	}
 	d, err := w.v.engine.Documents.Read(ctx, w.picture, document.Options{Today: w.v.now()})
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	w.copied.hasMRZ = d.MRZ != nil
-	w.copied.isCopy = w.copied.hasMRZ
-	return nil
+	copied.hasMRZ, copied.isCopy = d.MRZ != nil, d.MRZ != nil
+	return &c, copied, nil
 }

@@ -23,6 +23,9 @@ func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
 	if err != nil {
 		return err
 	}
+	if err := w.authenticateChip(in); err != nil {
+		return err
+	}
 	read, best, err := w.readPages(ctx, pages)
 	if err != nil {
 		return err
@@ -46,8 +49,8 @@ func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
 	if portrait != nil {
 		w.checkRecapture(portrait)
 	}
-	w.holder <- HolderQuery(w.document)
-	return nil
+	w.holder <- w.holderQuery()
+	return w.measureChipPortrait(ctx)
 }
 
 // checkRecapture looks for the traces of a photocopy or a screen on the side with the portrait.
@@ -120,23 +123,26 @@ func (w *verification) analyseSide(ctx context.Context, p *picture.Picture, d *d
 func (w *verification) readPages(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {
 	defer w.clock.startStage("document")()
 	if w.reading == nil {
-		read, best, err := w.v.readSides(ctx, pages)
+		read, best, err := w.v.readSides(ctx, pages, w.signedMRZ())
 		if err != nil {
 			return nil, 0, err
 		}
-		w.reading = &reading{read, best}
+		w.reading = &reading{pages: read, best: best}
+		if signed := w.signedMRZ(); signed != nil {
+			w.reading.chip = read[best].CompareChip(signed)
+		}
 	}
 	return w.reading.pages, w.reading.best, nil
 }
 
-func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {
-	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared})
+func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture, signedMRZ []string) ([]*document.Document, int, error) {
+	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Chip: signedMRZ})
 }
 
 // Read reads the sides of a document as a verification does, and returns the reading of the one
 // with the most reliable MRZ.
 func (v *Verifier) Read(ctx context.Context, sides ...*picture.Picture) (*document.Document, error) {
-	read, best, err := v.readSides(ctx, sides)
+	read, best, err := v.readSides(ctx, sides, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -121,8 +121,8 @@ func (w *verification) whyNotCompared() string {
 		return "no two faces to compare"
 	case w.selfie.defect != "":
 		return "the selfie's face is " + string(w.selfie.defect)
-	case w.portrait.defect != "" && !w.comparison.Match:
-		return "the portrait is " + string(w.portrait.defect)
+	case w.matchedPortrait().defect != "" && !w.comparison.Match:
+		return "the portrait is " + string(w.matchedPortrait().defect)
 	}
 	return ""
 }

@@ -15,6 +15,7 @@ import (
 type reading struct {
 	pages []*document.Document
 	best  int // the page with the most reliable MRZ
+	chip  document.ChipAgreement
 }
 
 // Repetition is the part of a verification that another pack can reuse. It holds no picture and no template.
@@ -22,11 +23,12 @@ type Repetition struct {
 	readers  []*onnx.Network
 	reading  *reading
 	screened *screening.Result
+	trust    Trust
 }
 
 // Repetition returns what is needed to repeat the measurements with another pack.
 func (m *Measurements) Repetition() Repetition {
-	return Repetition{readers: m.work.v.engine.Documents.Networks(), reading: m.work.reading, screened: m.work.screened}
+	return Repetition{readers: m.work.v.engine.Documents.Networks(), reading: m.work.reading, screened: m.work.screened, trust: m.work.v.trust}
 }
 
 // Repeat measures the same evidence with v's pack. It keeps the screening result, and does not read the document
@@ -38,7 +40,7 @@ func (v *Verifier) Repeat(ctx context.Context, in Evidence, of Repetition) (_ *M
 			err = fmt.Errorf("panic of type %T while measuring", p)
 		}
 	}()
-	w := &verification{v: v, clock: newStopwatch(), expected: in.Expected, screened: of.screened}
+	w := &verification{v: v.WithTrust(of.trust), clock: newStopwatch(), expected: in.Expected, screened: of.screened}
 	if slices.EqualFunc(of.readers, v.engine.Documents.Networks(), func(a, b *onnx.Network) bool { return a.Model.SHA256 == b.Model.SHA256 }) {
 		w.reading = of.reading
 	}

@@ -14,7 +14,7 @@ func (w *verification) buildResult() *Measurements {
 	r := Result{
 		Document: w.document, Print: printedFields(w.document), TimingsMS: w.clock.milliseconds(), Models: w.models(),
 		Face:      Face{Comparison: w.comparison, Faces: w.faces, Quality: w.quality, Liveness: w.liveness},
-		Screening: w.screened, Holder: HolderQuery(w.document), Assurance: PictureAssurance(), sides: w.sides,
+		Screening: w.screened, Holder: w.holderQuery(), Assurance: PictureAssurance(), sides: w.sides,
 	}
 	if w.portrait != nil {
 		r.Face.Portrait, r.Face.Page = &w.portrait.face, w.page
@@ -26,6 +26,7 @@ func (w *verification) buildResult() *Measurements {
 	if w.v.acceptSpecimens && waiveSpecimen(r.Signals) {
 		r.Assurance.Waived = []string{SpecimenCheck}
 	}
+	w.addChip(&r)
 	return &Measurements{work: w, result: r, policy: w.v.policy}
 }
 
@@ -80,6 +81,7 @@ func (w *verification) signals(spent map[string]float64) []engine.Signal {
 	l := &signalList{}
 	w.addDocumentSignals(l, spent)
 	w.addPortraitSignals(l, spent)
+	w.addChipSignals(l, spent)
 	w.addSelfieSignals(l, spent)
 	w.addMatchSignals(l, spent)
 	l.addScreening(w.screened)

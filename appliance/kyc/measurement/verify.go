@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/semaphore"
@@ -18,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
 	"gatehouse/engine/chip"
+	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -64,6 +66,8 @@ type Result struct {
 	Document  *document.Document `json:"document"`
 	// Print compares the printed text with the MRZ, field by field; nil without an MRZ.
 	Print []PrintedField `json:"print,omitempty"`
+	// Chip describes the chip, or is nil if none was sent.
+	Chip *ChipReport `json:"chip,omitempty"`
 	// EarlierSession is the session in which a returning customer had a different identity.
 	EarlierSession string `json:"-"`
 	Face           Face   `json:"face"`
@@ -136,11 +140,13 @@ type Verifier struct {
 	slots *semaphore.Weighted
 
 	acceptSpecimens bool
+	testIssuer      func() (*testissuer.Issuer, error) // derives the test CSCA once, at the first chip
 }
 
 // New returns a verifier that decides by rules. now supplies the date for document checks.
 func New(e *engine.Engine, rules *ruleset.Rules, now func() time.Time) *Verifier {
-	return &Verifier{engine: e, policy: &ruleset.Policy{Rules: rules}, now: now, slots: semaphore.NewWeighted(int64(e.Workers() + 2))}
+	return &Verifier{engine: e, policy: &ruleset.Policy{Rules: rules}, now: now, slots: semaphore.NewWeighted(int64(e.Workers() + 2)),
+		testIssuer: sync.OnceValues(func() (*testissuer.Issuer, error) { return testissuer.New(testissuer.Options{}) })}
 }
 
 // WithPolicy returns a copy of v that decides by a tenant's policy.
@@ -224,6 +230,7 @@ type verification struct {
 	v     *Verifier
 	clock *stopwatch
 
+	chip        *chipCheck // nil if none was sent
 	reading     *reading
 	document    *document.Document
 	portrait    *alignedFace

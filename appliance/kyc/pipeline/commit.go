@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
@@ -70,6 +71,9 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
 		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
 		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started))}
+	if r.Assurance.Document != measurement.VisualCheck {
+		cmd.Assurance, cmd.CloningExcluded = r.Assurance.Document, r.Assurance.IsCloningExcluded()
+	}
 	for _, reason := range r.Reasons {
 		d.Reasons = append(d.Reasons, records.Reason{Rule: reason.Rule, Signal: reason.Signal, Outcome: records.Outcome(reason.Outcome),
 			Class: reason.Class, Text: reason.Text, Customer: reason.Customer})
@@ -85,7 +89,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		return err
 	}
 	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
-		EarlierSession: r.EarlierSession}
+		Chip: r.Chip, EarlierSession: r.EarlierSession}
 	if cmd.Result.Detail, err = records.SealJSON(u, records.Place("results", "detail", row.Id), detail); err != nil {
 		return err
 	}

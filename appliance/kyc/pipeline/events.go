@@ -67,6 +67,9 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 		made.Facts["settings"] = name
 	}
 	made.Facts["assurance"] = r.Assurance.Document + " " + r.Assurance.Presence
+	if excluded := r.Assurance.CloningExcluded; excluded != nil {
+		made.Facts["cloning_excluded"] = strconv.FormatBool(*excluded)
+	}
 	if len(r.Assurance.Waived) > 0 {
 		made.Facts["waived"] = strings.Join(r.Assurance.Waived, " ")
 	}

@@ -155,6 +155,10 @@ func (k *Manager) checkVersion(document []byte, recent string) error {
 		if _, ok := members["connectors"]; ok && !v.SupportsConnectors() {
 			return connector.CheckVersion(v)
 		}
+		if _, ok := members["require_chip"]; ok && !v.SupportsExpectedIdentity() {
+			return problem.New(problem.ClusterState, "a chip (require_chip) cannot be required before the cluster's upgrade is finalised").
+				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave require_chip out")
+		}
 		if _, ok := members["minimum_age"]; ok && !v.SupportsExpectedIdentity() {
 			return problem.New(problem.ClusterState, "a minimum age (minimum_age) cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_age out")

@@ -71,6 +71,9 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Section: "Documents and eligibility", Path: "documents", Label: "Accepted documents", Layout: Ticked, Otherwise: "all but visas, from any issuer",
 			Help:   "To limit a type to some issuers, list their three-letter codes, such as AUT, DEU.",
 			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
+		{Path: "require_chip", Label: "Chip required", Layout: Ticked, Otherwise: "for no document",
+			Help:   "These go to review unless their chip proves them. The trust store must have the issuers' CSCAs.",
+			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
 		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
 

@@ -193,7 +193,7 @@ func wrapErrNewer(kind string, n uint64, err error) error {
 func (d *documents) policy(models *pack.Calibration) *Policy {
 	s, p := d.Settings, &Policy{documents: d}
 	p.Rules, p.Connectors = d.rules, s.connectorNames()
-	p.Admission = ruleset.Admission{Accepts: s.documentFilter(), MinimumAge: s.MinimumAge}
+	p.Admission = ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip)}
 	p.Thresholds, p.Rates, p.Published, p.Model = ruleset.Thresholds{}, ruleset.Thresholds{}, ruleset.Thresholds{}, models.Match.EmbeddingID
 	p.Frozen = models.Match.Frozen != nil
 	var own ruleset.Thresholds

@@ -42,6 +42,8 @@ type Settings struct {
 	} `json:"thresholds"`
 	// Documents lists the accepted documents. If empty, all but visas are accepted.
 	Documents []AcceptedDocument `json:"documents"`
+	// RequireChip lists the documents that go to review unless their chip proves them.
+	RequireChip []AcceptedDocument `json:"require_chip"`
 	// MinimumAge is the age below which a holder goes to review; nil: 18.
 	MinimumAge *int `json:"minimum_age"`
 	Review     struct {
@@ -165,7 +167,8 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	if around != nil {
 		s.checkThresholds(d, around.Packs)
 	}
-	s.checkDocuments(d)
+	checkDocuments(d, "documents", s.Documents)
+	checkDocuments(d, "require_chip", s.RequireChip)
 	if age := s.MinimumAge; age != nil && (*age < 0 || *age > maxMinimumAge) {
 		d.AddMistake("minimum_age", "minimum_age must be 0 to %d (0 means no minimum)", maxMinimumAge)
 	}
@@ -220,9 +223,9 @@ func (s *Settings) checkLists(d *strictyaml.Document, lists map[string]*command.
 	}
 }
 
-func (s *Settings) checkDocuments(d *strictyaml.Document) {
-	for i, t := range s.Documents {
-		at := fmt.Sprintf("documents/%d/", i)
+func checkDocuments(d *strictyaml.Document, member string, all []AcceptedDocument) {
+	for i, t := range all {
+		at := fmt.Sprintf("%s/%d/", member, i)
 		if !slices.Contains(ruleset.DocumentTypes(), t.Type) {
 			d.AddMistake(at+"type", "type %.40q must be one of %s", t.Type, strings.Join(ruleset.DocumentTypes(), ", "))
 		}
@@ -235,13 +238,13 @@ func (s *Settings) checkDocuments(d *strictyaml.Document) {
 	}
 }
 
-// documentFilter returns a predicate for the accepted documents, or nil for the default.
-func (s *Settings) documentFilter() func(kind, issuer string) bool {
-	if len(s.Documents) == 0 {
+// documentFilter returns a predicate for the listed documents, or nil for the default.
+func documentFilter(all []AcceptedDocument) func(kind, issuer string) bool {
+	if len(all) == 0 {
 		return nil
 	}
 	return func(kind, issuer string) bool {
-		return slices.ContainsFunc(s.Documents, func(t AcceptedDocument) bool {
+		return slices.ContainsFunc(all, func(t AcceptedDocument) bool {
 			return t.Type == kind && (len(t.Issuers) == 0 || slices.Contains(t.Issuers, issuer))
 		})
 	}

@@ -65,6 +65,8 @@ type Detail struct {
 	Screening *screening.Result `json:"screening,omitempty"`
 	// Print compares the printed text with the MRZ. Results of earlier releases have none.
 	Print []measurement.PrintedField `json:"print,omitempty"`
+	// Chip describes the document's chip, if one was sent.
+	Chip *measurement.ChipReport `json:"chip,omitempty"`
 	// EarlierSession is the session in which a returning customer had a different identity.
 	EarlierSession string `json:"earlier_session,omitempty"`
 }

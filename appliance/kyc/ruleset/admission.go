@@ -2,6 +2,7 @@ package ruleset
 
 import (
 	"fmt"
+	"slices"
 
 	"gatehouse/engine"
 	"gatehouse/engine/document"
@@ -18,6 +19,8 @@ type Admission struct {
 	// MinimumAge is the age below which a holder goes to review. If it is nil,
 	// DefaultMinimumAge applies.
 	MinimumAge *int
+	// RequiresChip reports whether a type of document from an issuer must be proven by its chip. If it is nil, none must.
+	RequiresChip func(documentType, issuer string) bool
 }
 
 // signals returns the admission signals for the attributes, or nil if the document was not read.
@@ -37,6 +40,15 @@ func (a Admission) signals(of Attributes) []engine.Signal {
 	oldEnough := boolSignal(MinimumAge, minimum == 0 || of.Age != nil && *of.Age >= minimum)
 	oldEnough.Note = fmt.Sprintf("the minimum is %d years", minimum)
 	return []engine.Signal{boolSignal(DocumentAccepted, accepted), oldEnough}
+}
+
+// withChipRequirement returns the signals with ChipRequired as a has it, and not as the policy of a past decision did.
+func (a Admission) withChipRequirement(signals []engine.Signal, of Attributes) []engine.Signal {
+	signals = slices.DeleteFunc(signals, func(s engine.Signal) bool { return s.Name == ChipRequired })
+	if a.RequiresChip == nil || of.DocumentType == "" || !a.RequiresChip(of.DocumentType, of.Issuer) {
+		return signals
+	}
+	return append(signals, boolSignal(ChipRequired, findSignal(signals, Chip).Status == engine.Passed))
 }
 
 func boolSignal(name string, holds bool) engine.Signal {

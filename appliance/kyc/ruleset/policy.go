@@ -43,7 +43,7 @@ func (p *Policy) Reevaluate(signals []engine.Signal, of Attributes) []engine.Sig
 			all = append(all, s)
 		}
 	}
-	return all
+	return p.withChipRequirement(all, of)
 }
 
 // applyThreshold re-evaluates a signal with the policy's threshold or, if a retired model measured it, with the

@@ -12,6 +12,7 @@ func (r *Rules) FindRecentFeature(document []byte) string {
 	for _, signal := range []string{
 		PrintConfirmed, PrintLegible, Complete, Ghost, NotPhotocopy, Colour, NotScreen, Validity,
 		NotSpecimen, NotSampleName, MinimumAge, ExpectedName, ExpectedBirth, SameIdentity,
+		Chip, // which begins the names of all signals of the chip
 		Sanctions, PEP, AdverseMedia, OwnList,
 	} {
 		if bytes.Contains(document, []byte(signal)) {

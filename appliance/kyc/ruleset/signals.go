@@ -58,6 +58,17 @@ const (
 	NotSampleName  = "document.not_sample_name" // the name is not one that issuers print on specimens
 )
 
+// Names of the signals about a document's chip. ChipRequired is present if the tenant requires the chip, and the
+// others if one was sent.
+const (
+	Chip          = "document.chip"           // the decision has the assurance "chip"
+	ChipAuthentic = "document.chip.authentic" // passive authentication; unavailable for an unknown CSCA
+	ChipOriginal  = "document.chip.original"  // active authentication
+	ChipData      = "document.chip.data"      // DG1 agrees with the pictured MRZ
+	ChipPortrait  = "document.chip.portrait"  // DG2 shows the person of the printed portrait
+	ChipRequired  = "document.chip.required"
+)
+
 // Names of the signals about whether the document is the applicant's.
 const (
 	MinimumAge    = "document.minimum_age"   // the holder has the tenant's minimum age
@@ -154,6 +165,13 @@ func Signals() []Signal {
 		{Name: MinimumAge, Label: "Holder old enough", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: ExpectedName, Label: "Name as expected", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: ExpectedBirth, Label: "Date of birth as expected", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
+
+		{Name: Chip, Label: "Document proven by its chip", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: ChipAuthentic, Label: "Chip signed by the issuer", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: ChipOriginal, Label: "Chip is not a copy", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: ChipData, Label: "Chip matches the MRZ", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
+		{Name: ChipPortrait, Label: "Chip's portrait matches the printed one", Unit: "cosine", AuditAction: audit.FaceProcess, Suspicious: true},
+		{Name: ChipRequired, Label: "Required chip verified", Unit: Fact, AuditAction: audit.DocumentProcess},
 
 		{Name: SelfieFace, Label: "Face found in the selfie", Unit: Fact, AuditAction: audit.FaceProcess, Picture: Selfie},
 		{Name: SingleFace, Label: "One face in the selfie", Unit: "faces", AuditAction: audit.FaceProcess, Picture: Selfie},

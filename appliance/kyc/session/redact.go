@@ -3,6 +3,7 @@ package session
 import (
 	"encoding/json"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -11,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
+	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -63,9 +65,13 @@ func redact(c access.Caller, x *Session) *Session {
 }
 
 // redactForFirstVersion leaves a client of the first API version the suspicions that it has always seen, but hides
-// the categories of alerts, true matches and what connectors say.
+// the categories of alerts, true matches, what connectors say and what is wrong with a chip.
 func redactForFirstVersion(x *Session) *Session {
-	d, isHidden := x.Decision, func(signal string) bool { return ruleset.IsCategorySignal(signal) || ruleset.ConnectorOf(signal) != "" }
+	d := x.Decision
+	isHidden := func(signal string) bool {
+		ofChip := strings.HasPrefix(signal, ruleset.Chip) && ruleset.RevealsSuspicion(signal)
+		return ruleset.IsCategorySignal(signal) || ruleset.ConnectorOf(signal) != "" || ofChip && d.Outcome != state.Approved
+	}
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return isHidden(s.Name) })
 	if d.Nearest != nil && slices.ContainsFunc(d.Nearest.Changes, func(c ruleset.Change) bool { return isHidden(c.Signal) }) {
 		d.Nearest = nil
@@ -139,4 +145,14 @@ func redactFace(face json.RawMessage) (json.RawMessage, error) {
 		delete(all, suspicion)
 	}
 	return json.Marshal(all)
+}
+
+// redactChip removes the chip from a document's sources, which would tell which of its checks it has passed.
+func redactChip(read json.RawMessage) (json.RawMessage, error) {
+	var d document.Document
+	if err := json.Unmarshal(read, &d); err != nil {
+		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
+	}
+	d.RemoveChip()
+	return json.Marshal(d)
 }

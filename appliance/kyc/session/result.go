@@ -72,6 +72,7 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 		Likeness       *measurement.SearchResult    `json:"likeness,omitempty"`
 		Screening      *screening.Result            `json:"screening,omitempty"`
 		Print          json.RawMessage              `json:"print,omitempty"`
+		Chip           *measurement.ChipReport      `json:"chip,omitempty"`
 		Expected       measurement.ExpectedIdentity `json:"expected,omitzero"`
 		EarlierSession string                       `json:"earlier_session,omitempty"`
 	}
@@ -92,6 +93,12 @@ func (s *Service) redactResult(ctx context.Context, c access.Caller, row *comman
 				return nil, err
 			}
 		}
+		if kept.Chip != nil && (x.Decision == nil || x.Decision.Assurance.Document != measurement.ChipCheck) {
+			if kept.Document, err = redactChip(kept.Document); err != nil {
+				return nil, err
+			}
+		}
+		kept.Chip = nil
 	} else if kept.Screening, err = s.store.Hits(ctx, s.allHits, row, u); err != nil {
 		return nil, err
 	}

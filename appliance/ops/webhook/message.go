@@ -24,9 +24,17 @@ type messageData struct {
 	Case    string `json:"case,omitempty"`    // set if the session has a review case
 	Webhook string `json:"webhook,omitempty"` // set in test messages
 	Test    bool   `json:"test,omitempty"`    // set for a test tenant
+	// Assurance is set if a decision rests on more than pictures of the document.
+	Assurance assurance `json:"assurance,omitzero"`
+}
+
+type assurance struct {
+	Document        string `json:"document"`
+	CloningExcluded bool   `json:"cloning_excluded"`
 }
 
 func encodeMessage(of *command.Tenant, n *command.Notice) ([]byte, error) {
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
-		messageData{Session: n.Session, State: n.State, Outcome: n.Outcome, Case: n.Case, Test: of.Test != ""}})
+		messageData{Session: n.Session, State: n.State, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
+			Assurance: assurance{n.Assurance, n.CloningExcluded}}})
 }

@@ -138,7 +138,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 		out.Evidence = &d.Evidence
 	}
 	out.Settings, out.NotScreened = ptrOrNil(d.Settings), ptrOrNil(d.NotScreened())
-	out.Assurance = &api.Assurance{Document: d.Assurance.Document, Presence: d.Assurance.Presence}
+	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
 	if len(d.Assurance.Waived) > 0 {
 		out.Assurance.Waived = &d.Assurance.Waived
 	}

@@ -105,7 +105,8 @@ func describeDecision(w *strings.Builder, s *api.Session) {
 	}
 	if a := d.Assurance; a != nil { // not sent by nodes of earlier releases
 		fmt.Fprintf(w, "  assurance: %s\n",
-			cli.OneLine(measurement.Assurance{Document: a.Document, Presence: a.Presence, Waived: cli.ValueOr(a.Waived, nil)}.String()))
+			cli.OneLine(measurement.Assurance{Document: a.Document, CloningExcluded: a.CloningExcluded, Presence: a.Presence,
+				Waived: cli.ValueOr(a.Waived, nil)}.String()))
 	}
 	if d.Nearest != nil {
 		fmt.Fprintf(w, "  nearest other outcome: %s\n", cli.OneLine(describeCounterfactual(d)))

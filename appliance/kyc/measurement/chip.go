@@ -1,0 +1,202 @@
+package measurement
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/chip"
+	"gatehouse/engine/document"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
+)
+
+// ChipReport describes the chip that came with a document. It is for staff only, because it tells a forger what
+// was noticed.
+type ChipReport struct {
+	Status  chip.Status `json:"status"`
+	Problem string      `json:"problem,omitempty"` // why Status is not authentic
+	Clone   chip.Clone  `json:"clone"`
+	// Signer and CSCA are the subjects of the certificates.
+	Signer     string    `json:"signer,omitempty"`
+	CSCA       string    `json:"csca,omitempty"`
+	SignedAt   time.Time `json:"signed_at,omitzero"`
+	CRLChecked bool      `json:"crl_checked"`
+	// MRZ holds the lines of DG1, if the chip is authentic.
+	MRZ []string `json:"mrz,omitempty"`
+	// Matched means that the face match used the chip's portrait, and not the printed one.
+	Matched bool `json:"matched"`
+}
+
+// chipCheck holds what was measured of a chip. Its data is empty unless the chip is authentic.
+type chipCheck struct {
+	chip.Result
+	test     bool             // the test CSCA certified the signer
+	portrait *alignedFace     // nil if DG2 shows no face that can be read
+	printed  *face.Comparison // of that with the printed portrait; nil if either is missing
+	refuted  bool             // the printed portrait is good enough to judge, and does not match it
+	matched  bool             // the face match used it
+}
+
+// authenticateChip verifies the chip's signatures, if one was sent.
+func (w *verification) authenticateChip(in Evidence) error {
+	if in.Chip == nil {
+		return nil
+	}
+	defer w.clock.startStage("chip")()
+	issuer, err := w.v.testIssuer()
+	if err != nil {
+		return err
+	}
+	// The key of the test CSCA is public, so importing its certificate must not make it count.
+	isTest := func(c *chip.Certificate) bool { return c != nil && bytes.Equal(c.Raw, issuer.CSCA.Raw) }
+	anchors := w.v.trust.CSCAs
+	if anchors.CSCAs = slices.DeleteFunc(slices.Clone(anchors.CSCAs), isTest); w.v.acceptSpecimens {
+		anchors.CSCAs = append(anchors.CSCAs, issuer.CSCA)
+	}
+	r := chip.Verify(*in.Chip, anchors, in.Nonce)
+	w.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
+	return nil
+}
+
+// signedMRZ returns the lines of an authentic chip's DG1, or nil.
+func (w *verification) signedMRZ() []string {
+	if w.chip == nil {
+		return nil
+	}
+	return w.chip.MRZ
+}
+
+// measureChipPortrait finds the face in an authentic chip's DG2, and compares it with the printed portrait. A picture
+// that cannot be decoded is the issuer's fault, and leaves the visual check.
+func (w *verification) measureChipPortrait(ctx context.Context) error {
+	c := w.chip
+	if c == nil || c.Portrait == nil {
+		return nil
+	}
+	defer w.clock.startStage("portrait")()
+	p, err := w.v.engine.Decode(ctx, c.Portrait)
+	if picture.IsRefusal(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	found, err := w.v.engine.Faces.Detect(ctx, p)
+	if err != nil || len(found) == 0 {
+		return err
+	}
+	if c.portrait, err = w.embed(ctx, p, found[0]); err != nil || c.portrait == nil || w.portrait == nil {
+		return err
+	}
+	printed, err := w.v.engine.Faces.Compare(c.portrait.template, w.portrait.template)
+	c.printed, c.refuted = &printed, !printed.Match && w.portrait.defect == ""
+	return err
+}
+
+// compareWithChip compares the selfie with the chip's portrait, after it was compared with the printed one.
+func (w *verification) compareWithChip(ctx context.Context) error {
+	c := w.chip
+	if c == nil || c.portrait == nil || w.selfie == nil {
+		return nil
+	}
+	signed, copied, err := w.compareSelfie(ctx, c.portrait)
+	if err != nil {
+		return err
+	}
+	if w.copied == nil || copied.isCopy {
+		w.copied = copied
+	}
+	if c.printed != nil && !c.printed.Match && w.comparison.Match && !signed.Match { // A poor portrait that matches is good enough.
+		c.refuted = true
+	}
+	switch {
+	case w.reading.chip != document.ChipAgrees: // It may be the chip of another document.
+	case c.portrait.defect != "" && !signed.Match: // No retake would improve the chip's portrait.
+	case c.refuted && w.comparison.Similarity > signed.Similarity: // A person must judge, so this must not reject.
+	default:
+		w.comparison, c.matched = signed, true
+	}
+	return nil
+}
+
+// matchedPortrait returns the portrait that the face match used.
+func (w *verification) matchedPortrait() *alignedFace {
+	if w.chip != nil && w.chip.matched {
+		return w.chip.portrait
+	}
+	return w.portrait
+}
+
+// whyChipUnproven returns why the chip does not prove the document, or "" if it does.
+func (w *verification) whyChipUnproven() string {
+	switch c := w.chip; {
+	case c.Status != chip.Authentic:
+		return "the chip's data is not proven to be the issuer's"
+	case c.Clone == chip.CloneSuspected:
+		return "the chip may be a copy"
+	case w.reading.chip != document.ChipAgrees || len(w.document.Conflicts) > 0 || w.several != "":
+		return "the chip is not proven to be that of the pictured document"
+	case !c.matched:
+		return "the face match did not use the chip's portrait"
+	case c.refuted || (c.printed == nil || !c.printed.Match) && !w.comparison.Match:
+		return "the chip's portrait is not proven to show the document's holder"
+	}
+	return ""
+}
+
+// holderQuery returns the screening query for the document's holder, with whatever else an authentic chip calls them.
+func (w *verification) holderQuery() match.Query {
+	q := HolderQuery(w.document)
+	if w.signedMRZ() == nil {
+		return q
+	}
+	signed := HolderQuery(w.document.OfChip(w.chip.MRZ))
+	surname, given, _ := strings.Cut(w.chip.FullName, "<<")
+	if full := strings.Join(strings.Fields(strings.ReplaceAll(given+" "+surname, "<", " ")), " "); CheckExpectedName(full) == nil {
+		signed.Names = append(signed.Names, full)
+	}
+	q.Names = appendMissing(q.Names, signed.Names)
+	if w.reading.chip != document.ChipAgrees {
+		q.Births, q.Documents = appendMissing(q.Births, signed.Births), appendMissing(q.Documents, signed.Documents)
+		q.Nationalities = appendMissing(q.Nationalities, signed.Nationalities)
+	}
+	return q
+}
+
+func appendMissing[T comparable](to, all []T) []T {
+	for _, one := range all {
+		if !slices.Contains(to, one) {
+			to = append(to, one)
+		}
+	}
+	return to
+}
+
+// addChip adds the chip's report and the assurance that it gives to a result.
+func (w *verification) addChip(r *Result) {
+	c := w.chip
+	if c == nil {
+		return
+	}
+	r.Chip = &ChipReport{Status: c.Status, Clone: c.Clone, SignedAt: c.SigningTime, CRLChecked: c.CRLChecked, MRZ: c.MRZ, Matched: c.matched}
+	if c.Err != nil {
+		r.Chip.Problem = c.Err.Error()
+	}
+	if c.Signer != nil {
+		r.Chip.Signer = c.Signer.Subject
+	}
+	if c.CSCA != nil {
+		r.Chip.CSCA = c.CSCA.Subject
+	}
+	if w.whyChipUnproven() == "" {
+		excluded := c.Clone == chip.CloneExcluded
+		r.Assurance.Document, r.Assurance.CloningExcluded = ChipCheck, &excluded
+	}
+	if c.test {
+		r.Assurance.Waived = append(r.Assurance.Waived, TestCSCA)
+	}
+}
