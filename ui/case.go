@@ -41,7 +41,7 @@ type Case struct {
 	AlsoDecides           []string // the customer's other sessions that this case decides
 	Others                []SimilarPerson
 	Gone                  []string // notices of face matches that are no longer on file
-	Fields                []Field
+	Fields                FieldTable
 	Applicant             Applicant
 	Decision              *Decision
 	Steps                 []HistoryEntry

@@ -1,6 +1,7 @@
 package ui
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -36,12 +37,30 @@ type Span struct {
 	Marked bool
 }
 
-// PrintSpans returns the printed value. In a conflict, the part that differs from the MRZ is marked.
+// FieldTable holds the fields of a document. It has a column for each source that has a value.
+type FieldTable []Field
+
+// HasMRZ reports whether a field was read from an MRZ.
+func (t FieldTable) HasMRZ() bool {
+	return slices.ContainsFunc(t, func(f Field) bool { return f.MRZ != "" })
+}
+
+// HasBarcode reports whether a field was read from a barcode.
+func (t FieldTable) HasBarcode() bool {
+	return slices.ContainsFunc(t, func(f Field) bool { return f.Barcode != "" })
+}
+
+// HasChip reports whether a field was read from a chip.
+func (t FieldTable) HasChip() bool {
+	return slices.ContainsFunc(t, func(f Field) bool { return f.Chip != "" })
+}
+
+// PrintSpans returns the printed value. In a conflict, the part that differs from the MRZ or the barcode is marked.
 func (f Field) PrintSpans() []Span {
 	if !f.Differs {
 		return []Span{{Text: f.Print}}
 	}
-	mrz, printed, from := []rune(f.MRZ), []rune(f.Print), 0
+	mrz, printed, from := []rune(cmp.Or(f.MRZ, f.Barcode)), []rune(f.Print), 0
 	for from < min(len(mrz), len(printed)) && mrz[from] == printed[from] {
 		from++
 	}

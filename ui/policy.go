@@ -76,7 +76,7 @@ type SettingRow struct {
 type SettingInput struct {
 	Name, Label, Value, Unit string
 	Placeholder              string
-	Control                  string // text, number, switch, select or boxes
+	Control                  string // text, lines, number, switch, select or boxes
 	Options                  []Option
 	Setting                  string // the setting's path, for the IDs of its label, help and suggestions
 	Invalid, Suggest         bool

@@ -14,7 +14,7 @@ type Session struct {
 	Purposes          []Option
 	Purpose           string // access purpose; if empty, pictures and document are hidden
 	Pictures          []Picture
-	Fields            []Field
+	Fields            FieldTable
 	Applicant         Applicant
 	Report            *KYCReportForm // nil until a purpose is chosen
 
@@ -76,8 +76,9 @@ type Gauge struct{ At, From, Width int }
 // Field is a document field, as read from the MRZ and from the visual zone.
 type Field struct {
 	Name, MRZ, Print string
+	Barcode, Chip    string
 	Differs          bool
-	Says             string // how the two relate
+	Says             string // how the sources relate
 }
 
 // Applicant is the identity that a document was compared with. Each field may be empty.

@@ -80,7 +80,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 	worker := pipeline.New(pipeline.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
 		Connectors: c.Connectors})
-	pictures := analysis.New(c.Store, c.Models, c.Verifier)
+	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies)
 	recomputer := recompute.New(recompute.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
 	return Services{
 		Sessions: session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,

@@ -32,6 +32,7 @@ func TestEveryOutcomeOfATestTenant(t *testing.T) {
 		want := map[string]string{"approved": "approved", "rejected": "rejected", "document.expired": "rejected", "failed": "failed",
 			"review": "review", "review.approved": "review", "review.rejected": "review",
 			"document.print": "review", "document.unconfirmed": "review", "document.specimen": "review",
+			"document.no_mrz": "review", "document.unknown_layout": "review", "document.unsupported_script": "review",
 			"document.under_age": "review", "subject.name_mismatch": "review"}[o.Name]
 		if strings.HasSuffix(o.Name, "_missing") {
 			slot = "document_back"

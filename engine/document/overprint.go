@@ -97,7 +97,7 @@ func (c *printCheck) findOverprintOnSheet(ctx context.Context, s *sheet, mm floa
 // overprintWord returns the specimen mark found in a line of the given height in millimetres, or "". The
 // holder's own name, as in a signature, is ignored.
 func (d *Document) overprintWord(text string, height float64, slanted bool) string {
-	name := strings.Fields(d.MRZ.Fields.Surname + " " + d.MRZ.Fields.GivenNames)
+	name := strings.Fields(mrz.Transliterate(d.Fields[FieldSurname].Value + " " + d.Fields[FieldGiven].Value))
 	words := append(strings.Fields(strings.ToUpper(text)), alphanumeric(text))
 	for _, folded := range mrz.TransliterateAll(text) {
 		words = append(append(words, strings.Fields(folded)...), strings.ReplaceAll(folded, " ", ""))

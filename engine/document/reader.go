@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"time"
 
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
@@ -71,6 +72,8 @@ type Options struct {
 	Chip []string
 	// Text selects how much of the printed text to read.
 	Text TextMode
+	// Layouts are tried before the built-in ones on a document without an MRZ.
+	Layouts []*layout.Layout
 }
 
 // TextMode selects how much of the printed text is read.
@@ -104,8 +107,10 @@ type Document struct {
 	Layout string `json:"layout,omitempty"`
 	// OneSided is true if the layout says that the back has neither an MRZ nor data of the holder.
 	OneSided bool `json:"one_sided,omitempty"`
-	// UnsupportedScript is true if the holder's data is printed only in a script that cannot be read.
-	UnsupportedScript bool `json:"unsupported_script,omitempty"`
+	// Outcome says how much of the print of a document without an MRZ could be read.
+	Outcome layout.Outcome `json:"outcome,omitempty"`
+	// Script names the script if it is not supported, and known.
+	Script string `json:"script,omitempty"`
 	// Place is the location of the MRZ, or nil if there is none.
 	Place *MRZLocation `json:"-"`
 	// Mirrored is true if the picture is a mirror image. Place then refers to the flipped picture.
@@ -124,6 +129,7 @@ type Document struct {
 
 	today    time.Time
 	readings []Reading // what was merged
+	fragment bool      // the print has a part of an MRZ
 }
 
 // MRZLocation is the rectangle of an MRZ in original pixels. Its corners run clockwise from the upper left in

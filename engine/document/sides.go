@@ -39,22 +39,19 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 // printed fields, which then holds the fields of all sides.
 func (r *Reader) readWithoutMRZ(ctx context.Context, sides []*side, o Options) (best int, err error) {
 	for i, s := range sides {
-		if err := r.classify(ctx, s, o.Text == TextAlways); err != nil {
+		if err := r.readCard(ctx, s, o.Layouts); err != nil {
 			return 0, err
 		}
-		if len(s.Fields) > len(sides[best].Fields) {
+		if s.printRank() > sides[best].printRank() {
 			best = i
 		}
 	}
 	for _, s := range sides {
-		if s == sides[best] {
-			continue
-		}
-		for _, reading := range s.readings {
-			sides[best].Merge(reading)
+		if s != sides[best] {
+			sides[best].absorb(s.Document)
 		}
 	}
-	return best, nil
+	return best, r.findCardOverprint(ctx, sides, sides[best])
 }
 
 // reliabilityRank orders readings by how reliable their MRZ is.

@@ -3,6 +3,8 @@ package document
 import (
 	"slices"
 	"strings"
+
+	"gatehouse/engine/document/mrz"
 )
 
 var (
@@ -19,10 +21,10 @@ var (
 
 // SpecimenMark returns the reason why the document is a specimen, or "". The text contains no personal data.
 func (d *Document) SpecimenMark() string {
-	if d.MRZ == nil {
+	f := d.Identity()
+	if f == nil {
 		return ""
 	}
-	f := &d.MRZ.Fields
 	digits := digitsOf(f.Number)
 	switch {
 	case f.Issuer == "UTO" || f.Nationality == "UTO":
@@ -39,9 +41,10 @@ func (d *Document) SpecimenMark() string {
 
 // HasSampleName reports whether the holder has a surname that issuers use on specimens.
 func (d *Document) HasSampleName() bool {
-	return d.MRZ != nil && d.hasName(d.MRZ.Fields.Surname, sampleSurnames)
+	f := d.Identity()
+	return f != nil && d.hasName(f.Surname, sampleSurnames)
 }
 
 func (d *Document) hasName(name string, among []string) bool {
-	return slices.ContainsFunc(strings.Fields(name), func(word string) bool { return slices.Contains(among, word) })
+	return slices.ContainsFunc(strings.Fields(mrz.Transliterate(name)), func(word string) bool { return slices.Contains(among, word) })
 }

@@ -64,6 +64,9 @@ func Outcomes() []Outcome {
 		{"document.specimen", Document, "in review: it is a specimen", 36},
 		{"document.under_age", Document, "in review: the holder is 12", 37},
 		{"subject.name_mismatch", Document, "in review: not the expected name", 38},
+		{"document.no_mrz", Document, "in review: a licence, read from its print", 70},
+		{"document.unknown_layout", Document, "in review: its fields were not found", 71},
+		{"document.unsupported_script", Document, "in review: it is not in Latin script", 72},
 
 		{"selfie.no_face", Selfie, "retake: no face", 40},
 		{"selfie.several_faces", Selfie, "retake: several faces", 41},

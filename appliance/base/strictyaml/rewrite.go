@@ -106,6 +106,19 @@ func Readable(text []byte) []byte {
 	return spaced
 }
 
+// Blocks returns a document as YAML with one member per line, or unchanged if that would alter a value.
+func Blocks(text []byte) []byte {
+	doc, err := parse(text)
+	if err != nil {
+		return text
+	}
+	out, err := writeBlocks(doc)
+	if err != nil || !haveSameValues(text, out) {
+		return text
+	}
+	return out
+}
+
 func writeBlocks(doc *yaml.Node) ([]byte, error) {
 	useBlockStyle(doc)
 	return yaml.Dump(doc, yaml.WithIndent(2), yaml.WithCompactSeqIndent(false), yaml.WithLineWidth(foldWidth), yaml.WithUnicode(true))

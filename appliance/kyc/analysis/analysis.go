@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
@@ -26,11 +27,12 @@ type Service struct {
 	store    *records.Store
 	models   modelset.Source
 	verifier *measurement.Verifier
+	policies *policy.Manager
 }
 
 // New returns a service that uses the given packs.
-func New(store *records.Store, models modelset.Source, v *measurement.Verifier) *Service {
-	return &Service{store: store, models: models, verifier: v}
+func New(store *records.Store, models modelset.Source, v *measurement.Verifier, policies *policy.Manager) *Service {
+	return &Service{store: store, models: models, verifier: v, policies: policies}
 }
 
 // analyser serves one request, with the pack that was active when it began.
@@ -114,6 +116,11 @@ func (s *Service) ReadDocument(ctx context.Context, c access.Caller, data []byte
 	if err != nil {
 		return nil, err
 	}
+	own, err := s.policies.For(c.Tenant, &active.engine.Pack().Calibration)
+	if err != nil {
+		return nil, err
+	}
+	active.verifier = active.verifier.WithLayouts(own.Layouts)
 	read := active.readDocument
 	if c.Test == state.SpecimenTenant {
 		read = active.simulateDocument

@@ -33,10 +33,11 @@ func Fields() []string {
 // PersonOf returns a document's holder. It returns nil if no name was read or a check digit is wrong, because an
 // answer about a misread person would be worthless.
 func PersonOf(d *document.Document) Person {
-	if d == nil || d.MRZ == nil || !d.MRZ.Valid || d.MRZ.Fields.Surname+d.MRZ.Fields.GivenNames == "" {
+	f := d.UsableIdentity()
+	if f == nil || f.Surname+f.GivenNames == "" {
 		return nil
 	}
-	f, a := &d.MRZ.Fields, measurement.Attributes(d, time.Time{})
+	a := measurement.Attributes(d, time.Time{})
 	return Person{"surname": f.Surname, "given_names": f.GivenNames, "birth_date": f.Birth.ISO, "sex": f.Sex, "nationality": a.Nationality,
 		"document_type": a.DocumentType, "document_number": f.Number, "issuer": a.Issuer, "expiry_date": f.Expiry.ISO}
 }

@@ -11,7 +11,6 @@ import (
 
 	"gatehouse/appliance/kyc/personname"
 	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 )
 
@@ -50,8 +49,8 @@ func CheckExpectedBirth(date string, today time.Time) error {
 // KnownIdentity is the identity with which a returning customer was last approved.
 type KnownIdentity struct {
 	Session string
-	// MRZ is nil if that session's document had no valid MRZ.
-	MRZ *mrz.Fields
+	// Read is nil if no identity could be read from that session's document.
+	Read *mrz.Fields
 	// Entered holds the identities that reviewers typed from that document.
 	Entered []ExpectedIdentity
 }
@@ -66,16 +65,20 @@ func (m *Measurements) WithKnownIdentity(k *KnownIdentity) *Measurements {
 // addApplicantSignals compares the document's holder with the expected identity and the identity on file. The
 // signals' notes never quote a name or a date.
 func (m *Measurements) addApplicantSignals(l *signalList) {
+	d := m.work.document
 	compare := func(signal string, same func(*mrz.Fields) bool) {
-		if reading := m.work.document.MRZ; reading == nil || !reading.Valid {
+		switch f := d.UsableIdentity(); {
+		case f == nil:
 			l.addMissing(signal, "no valid MRZ")
-		} else {
-			l.addFact(signal, same(&reading.Fields), 0)
+		case d.MRZ == nil && f.Birth.ISO == "" && signal != ruleset.ExpectedName:
+			l.addMissing(signal, "no date of birth was read")
+		default:
+			l.addFact(signal, same(f), 0)
 		}
 	}
 	expected := m.work.expected
 	if expected.Name != "" {
-		compare(ruleset.ExpectedName, func(f *mrz.Fields) bool { return expected.sameName(withPrintedNames(*f, m.work.document)) })
+		compare(ruleset.ExpectedName, expected.sameName)
 	}
 	if expected.Birth != "" {
 		compare(ruleset.ExpectedBirth, expected.sameBirth)
@@ -85,16 +88,6 @@ func (m *Measurements) addApplicantSignals(l *signalList) {
 	}
 }
 
-// withPrintedNames completes given names that the MRZ truncates from the printed data, so that an initial
-// does not match every name that begins with it.
-func withPrintedNames(f mrz.Fields, d *document.Document) *mrz.Fields {
-	given := d.Fields["given_names"]
-	if printed := mrz.Transliterate(given.Visual); f.NameTruncated && given.Agreement.Agrees() && strings.HasPrefix(printed, f.GivenNames) {
-		f.GivenNames = printed
-	}
-	return &f
-}
-
 func (e ExpectedIdentity) sameName(f *mrz.Fields) bool { return nameOf(f).Matches(e.Name) }
 
 func (e ExpectedIdentity) sameBirth(f *mrz.Fields) bool {
@@ -102,7 +95,7 @@ func (e ExpectedIdentity) sameBirth(f *mrz.Fields) bool {
 }
 
 func (k *KnownIdentity) matches(f *mrz.Fields) bool {
-	if k.MRZ != nil && personname.Same(nameOf(k.MRZ), nameOf(f)) && datesAgree(k.MRZ.Birth.ISO, f.Birth.ISO) {
+	if k.Read != nil && personname.Same(nameOf(k.Read), nameOf(f)) && datesAgree(k.Read.Birth.ISO, f.Birth.ISO) {
 		return true
 	}
 	return slices.ContainsFunc(k.Entered, func(e ExpectedIdentity) bool { return e.sameName(f) && e.sameBirth(f) })

@@ -10,11 +10,15 @@ import (
 // Attributes returns the facts about a document and its holder that rules may use, as of day. It returns none
 // if the check digits fail, so that no rule decides on a misreading.
 func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
-	if d == nil || d.MRZ == nil || !d.MRZ.Valid {
+	f := d.UsableIdentity()
+	if f == nil {
 		return ruleset.Attributes{}
 	}
-	f := &d.MRZ.Fields
-	return ruleset.Attributes{Age: age(f.Birth.ISO, day), Nationality: alpha3(f.Nationality), Issuer: alpha3(f.Issuer), DocumentType: d.Type}
+	a := ruleset.Attributes{Age: age(f.Birth.ISO, day), Nationality: alpha3(f.Nationality), Issuer: alpha3(f.Issuer)}
+	if d.Type != document.Unknown {
+		a.DocumentType = d.Type
+	}
+	return a
 }
 
 // age returns the full years between a date of birth and a day, or nil if the year is unknown.

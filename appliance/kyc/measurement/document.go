@@ -48,6 +48,7 @@ func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
 	}
 	if portrait != nil {
 		w.checkRecapture(portrait)
+		w.back = findBack(sides, portrait, w.portrait)
 	}
 	w.holder <- w.holderQuery()
 	return w.measureChipPortrait(ctx)
@@ -136,7 +137,7 @@ func (w *verification) readPages(ctx context.Context, pages []*picture.Picture) 
 }
 
 func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture, signedMRZ []string) ([]*document.Document, int, error) {
-	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Chip: signedMRZ})
+	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ})
 }
 
 // Read reads the sides of a document as a verification does, and returns the reading of the one

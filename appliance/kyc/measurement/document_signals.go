@@ -25,9 +25,7 @@ func (w *verification) addDocumentSignals(l *signalList, spent map[string]float6
 		l.addFact(ruleset.Single, w.several == "", 0).Note = w.several
 	}
 	if reading == nil {
-		for _, n := range []string{ruleset.Visible, ruleset.MRZValid, ruleset.MRZTrusted, ruleset.Dates, ruleset.Unexpired} {
-			l.addMissing(n, "no machine-readable zone")
-		}
+		w.addSignalsWithoutMRZ(l)
 	} else {
 		w.addMRZSignals(l, reading, took)
 	}
@@ -47,14 +45,14 @@ func (w *verification) addDocumentSignals(l *signalList, spent map[string]float6
 func (w *verification) isCardSideMissing() bool {
 	d := w.document
 	if d.MRZ == nil {
-		return w.page == 1 && (d.Type == document.IdentityCard || d.Type == document.ResidencePermit)
+		return mayHaveMRZOnBack(d) && w.portrait != nil && !w.back.shown
 	}
 	return d.Sides == 1 && hasMRZOnBack(d) && w.portrait == nil
 }
 
-// isBlurred reports whether the document's picture or its portrait is blurred.
+// isBlurred reports whether the document's picture or its portrait is blurred, or a back that may have the MRZ.
 func (w *verification) isBlurred() bool {
-	return w.document.Quality.IsBlurred() || w.portrait != nil && w.portrait.defect == face.Blurred
+	return w.document.Quality.IsBlurred() || w.portrait != nil && w.portrait.defect == face.Blurred || w.back.blurred && mayHaveMRZOnBack(w.document)
 }
 
 func (w *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took float64) {
@@ -124,14 +122,18 @@ func (w *verification) addPrintSignals(l *signalList) {
 
 // addAuthenticitySignals adds the signals on whether the document's data describes a real identity.
 func (w *verification) addAuthenticitySignals(l *signalList) {
-	mark := w.document.SpecimenMark()
-	l.addFact(ruleset.NotSpecimen, mark == "", 0).Note = mark
-	l.addFact(ruleset.NotSampleName, !w.document.HasSampleName(), 0)
+	w.addSpecimenSignals(l)
 	if plausible, known := w.document.PlausibleValidity(w.v.now()); known {
 		l.addFact(ruleset.Validity, plausible, 0)
 	} else {
 		l.addMissing(ruleset.Validity, "the date of birth or of expiry is not known")
 	}
+}
+
+func (w *verification) addSpecimenSignals(l *signalList) {
+	mark := w.document.SpecimenMark()
+	l.addFact(ruleset.NotSpecimen, mark == "", 0).Note = mark
+	l.addFact(ruleset.NotSampleName, !w.document.HasSampleName(), 0)
 }
 
 // addRecaptureSignals adds the signals on whether the picture shows the document itself, and not a copy or a

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/onnx"
 )
 
@@ -22,13 +23,15 @@ type reading struct {
 type Repetition struct {
 	readers  []*onnx.Network
 	reading  *reading
+	layouts  []*layout.Layout
 	screened *screening.Result
 	trust    Trust
 }
 
 // Repetition returns what is needed to repeat the measurements with another pack.
 func (m *Measurements) Repetition() Repetition {
-	return Repetition{readers: m.work.v.engine.Documents.Networks(), reading: m.work.reading, screened: m.work.screened, trust: m.work.v.trust}
+	return Repetition{readers: m.work.v.engine.Documents.Networks(), reading: m.work.reading, screened: m.work.screened, trust: m.work.v.trust,
+		layouts: m.work.v.layouts}
 }
 
 // Repeat measures the same evidence with v's pack. It keeps the screening result, and does not read the document
@@ -40,7 +43,7 @@ func (v *Verifier) Repeat(ctx context.Context, in Evidence, of Repetition) (_ *M
 			err = fmt.Errorf("panic of type %T while measuring", p)
 		}
 	}()
-	w := &verification{v: v.WithTrust(of.trust), clock: newStopwatch(), expected: in.Expected, screened: of.screened}
+	w := &verification{v: v.WithTrust(of.trust).WithLayouts(of.layouts), clock: newStopwatch(), expected: in.Expected, screened: of.screened}
 	if slices.EqualFunc(of.readers, v.engine.Documents.Networks(), func(a, b *onnx.Network) bool { return a.Model.SHA256 == b.Model.SHA256 }) {
 		w.reading = of.reading
 	}

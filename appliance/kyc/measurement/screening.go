@@ -13,14 +13,20 @@ import (
 	"gatehouse/engine/document"
 )
 
+// maskedDigits begins an Aadhaar number, whose last four digits identify nobody.
+const maskedDigits = "XXXXXXXX"
+
 // HolderQuery returns the screening query for a document's holder. It includes the printed name if that was
 // read, because the MRZ truncates and transliterates names.
 func HolderQuery(d *document.Document) match.Query {
 	q := match.Query{Kind: entry.Person}
-	if d == nil || d.MRZ == nil {
+	f := d.Identity()
+	if f == nil {
 		return q
 	}
-	f := &d.MRZ.Fields
+	if d.MRZ != nil { // The printed name is added beside the MRZ's own.
+		f = &d.MRZ.Fields
+	}
 	add := func(given, surname string) {
 		if name := strings.TrimSpace(given + " " + surname); name != "" {
 			q.Names = append(q.Names, name)
@@ -44,13 +50,16 @@ func HolderQuery(d *document.Document) match.Query {
 		add("P"+rest, surname)
 	}
 	add(f.GivenNames, f.Surname)
+	if first, last := d.Fields[document.FieldGiven], d.Fields[document.FieldSurname]; d.MRZ == nil && len(first.Differing)+len(last.Differing) > 0 {
+		add(first.ValueIn(document.FromPrint), last.ValueIn(document.FromPrint)) // Either the barcode or the print may be the forged one.
+	}
 	if b, ok := entry.ParseDate(f.Birth.ISO); ok {
 		q.Births = []entry.Date{b}
 	}
 	if code := alpha2(f.Nationality); code != "" {
 		q.Nationalities = []string{code}
 	}
-	if f.Number != "" {
+	if f.Number != "" && !strings.HasPrefix(f.Number, maskedDigits) {
 		q.Documents = []string{f.Number}
 	}
 	return q

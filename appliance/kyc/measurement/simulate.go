@@ -9,10 +9,12 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -86,17 +88,21 @@ func (r *simulation) applyOverrides(signals []engine.Signal) []engine.Signal {
 	return l.signals
 }
 
+// removeMRZ removes the MRZ and everything that was read from it.
+func (r *simulation) removeMRZ() {
+	d := r.document
+	d.MRZ, d.Print, d.Trusted, d.Fields = nil, nil, false, map[string]document.Field{}
+	for _, name := range []string{ruleset.Print, ruleset.PrintConfirmed, ruleset.PrintLegible} {
+		delete(r.overrides, name)
+	}
+}
+
 // setPrinted sets the printed text of an MRZ field.
 func (r *simulation) setPrinted(field, text string) {
-	f := r.document.Fields[field]
-	f.Visual, f.Agreement = text, document.Confirmed
-	if text == "" {
-		f.Agreement = ""
-	} else if text != f.Value {
-		f.Agreement = document.Conflicts
-		r.document.Conflicts = append(r.document.Conflicts, document.Conflict{Field: field, Zone: f.Value, Visual: text})
-	}
-	r.document.Fields[field] = f
+	value := r.document.Fields[field].Value
+	delete(r.document.Fields, field)
+	r.document.Merge(document.Reading{Source: document.FromMRZ, Values: map[string]string{field: value}})
+	r.document.Merge(document.Reading{Source: document.FromPrint, Values: map[string]string{field: text}})
 }
 
 func (v *Verifier) newSimulation(seed string, all []Specimen) (*simulation, error) {
@@ -171,10 +177,18 @@ func (r *simulation) apply(s Specimen) error {
 		r.similarity = min(r.similarity, (match.Review+match.Match)/2)
 
 	case "document.blurred":
-		r.document.MRZ = nil
+		r.removeMRZ()
 		r.document.Quality[document.Sharpness] = document.Measurement{Value: 10, Unit: "variance"}
 	case "document.unread":
-		r.document.MRZ = nil
+		r.removeMRZ()
+	case "document.no_mrz":
+		values := r.document.Values()
+		r.removeMRZ()
+		r.document.Type, r.document.Outcome = document.DrivingLicence, layout.Found
+		r.document.Merge(document.Reading{Source: document.FromPrint, Values: values})
+	case "document.unknown_layout", "document.unsupported_script":
+		r.removeMRZ()
+		r.document.Type, r.document.Outcome = document.Unknown, layout.Outcome(strings.TrimPrefix(s.Name, "document."))
 	case "document.hidden":
 		reading.Hidden, reading.Valid, reading.Trusted, r.document.Trusted = []mrz.HiddenChar{{Line: 1, Pos: 4, By: mrz.Reflection}}, false, false, false
 	case "document.several":
@@ -191,7 +205,8 @@ func (r *simulation) apply(s Specimen) error {
 		r.notAccepted = true
 	case "document.back_missing":
 		if !r.hasBack || s.Input == DocumentBack {
-			r.document.MRZ, r.overrides[ruleset.Complete] = nil, false
+			r.removeMRZ()
+			r.overrides[ruleset.Complete] = false
 		}
 	case "document.front_missing":
 		if !r.hasBack || s.Input == DocumentBack {

@@ -21,6 +21,7 @@ import (
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/recapture"
@@ -141,6 +142,7 @@ type Verifier struct {
 
 	acceptSpecimens bool
 	testIssuer      func() (*testissuer.Issuer, error) // derives the test CSCA once, at the first chip
+	layouts         []*layout.Layout                   // the tenant's own
 }
 
 // New returns a verifier that decides by rules. now supplies the date for document checks.
@@ -234,8 +236,9 @@ type verification struct {
 	reading     *reading
 	document    *document.Document
 	portrait    *alignedFace
-	ghost       *face.GhostMatch  // comparison of the portrait with the least similar ghost portrait; nil if there is no ghost portrait
-	page        int               // 1-based page that has the portrait
+	ghost       *face.GhostMatch // comparison of the portrait with the least similar ghost portrait; nil if there is no ghost portrait
+	page        int              // 1-based page that has the portrait
+	back        cardBack
 	notAccepted bool              // a specimen simulates a document that the tenant does not accept
 	recaptured  *recapture.Result // nil if the page was too small to examine
 	// Why the pictures show several documents, or are not proven to show one.

@@ -100,17 +100,18 @@ func (p *Pipeline) isAnonymous(row *command.Session) (is bool, err error) {
 	return is, err
 }
 
-// documentIndex returns a document's blind index. It returns nil if the MRZ is not trusted, so that a misread
-// number is not counted as another document.
+// documentIndex returns a document's blind index. It returns nil if an MRZ is hidden or not trusted, so that a
+// misread number is not counted as another document.
 func (p *Pipeline) documentIndex(tenant string, d *document.Document) ([]byte, error) {
-	if d == nil || d.MRZ == nil || !d.MRZ.Valid || !d.Trusted && !d.MRZ.Trusted || d.MRZ.Fields.Number == "" {
+	f := d.UsableIdentity()
+	if f == nil || f.Number == "" || d.MRZ != nil && !d.Trusted && !d.MRZ.Trusted || d.MRZ == nil && d.ShouldHaveMRZ() {
 		return nil, nil
 	}
 	t, err := p.store.TenantKey(tenant)
 	if err != nil {
 		return nil, err
 	}
-	return t.BlindIndex("document", []byte(d.MRZ.Fields.Issuer+"\x00"+d.MRZ.Fields.Number))
+	return t.BlindIndex("document", []byte(f.Issuer+"\x00"+f.Number))
 }
 
 // countDocuments counts the documents presented with a face, including the current document.
@@ -207,14 +208,11 @@ func (p *Pipeline) approvedIdentity(tenant, session string) (*measurement.KnownI
 	if err != nil {
 		return nil, err
 	}
-	k := &measurement.KnownIdentity{Session: session}
-	if d.MRZ != nil && d.MRZ.Valid {
-		k.MRZ = &d.MRZ.Fields
-	}
+	k := &measurement.KnownIdentity{Session: session, Read: d.UsableIdentity()}
 	for _, e := range entered {
 		k.Entered = append(k.Entered, measurement.ExpectedIdentity{Name: e.Name, Birth: e.Birth})
 	}
-	if k.MRZ == nil && k.Entered == nil {
+	if k.Read == nil && k.Entered == nil {
 		return nil, nil
 	}
 	return k, nil

@@ -128,10 +128,10 @@ func addSignalFacts(e *command.Event, all []engine.Signal) {
 
 // addDocumentCommitments adds commitments to the document's values to an event.
 func (p *Pipeline) addDocumentCommitments(e *command.Event, u *keys.Subject, row *command.Session, d *document.Document) error {
-	if d.MRZ == nil {
+	f := d.Identity()
+	if f == nil {
 		return nil
 	}
-	f := &d.MRZ.Fields
 	return p.store.AddCommitments(e, u, row.Tenant, audit.Opening{Field: "birth", Value: f.Birth.ISO}, audit.Opening{Field: "expiry", Value: f.Expiry.ISO},
 		audit.Opening{Field: "given_names", Value: f.GivenNames}, audit.Opening{Field: "issuer", Value: f.Issuer},
 		audit.Opening{Field: "nationality", Value: f.Nationality}, audit.Opening{Field: "number", Value: f.Number},

@@ -20,7 +20,11 @@ import (
 
 // measure starts the models on the evidence.
 func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.Run, error) {
-	verifier := p.verifier.WithEngine(v.pack.Engine)
+	active, err := p.policies.For(v.session.Tenant, v.pack.Calibration())
+	if err != nil {
+		return nil, err
+	}
+	verifier := p.verifier.WithLayouts(active.Layouts).WithEngine(v.pack.Engine)
 	if v.other != nil && v.other.Model() != v.pack.Model() {
 		verifier = verifier.WithSecond(v.other.Engine)
 	}

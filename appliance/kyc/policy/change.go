@@ -124,7 +124,7 @@ func (k *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	if err != nil {
 		return nil, problem.InvalidDocument(kind, err)
 	}
-	if err := k.checkVersion(read.JSON, recent); err != nil {
+	if err := k.checkVersion(read.JSON, out.Settings, recent); err != nil {
 		return nil, err
 	}
 	if err := k.checkConnectors(c.Tenant, now, out.Policy); err != nil {
@@ -138,7 +138,7 @@ func (k *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 // checkVersion refuses a document with a new setting until the cluster's upgrade is finalised. Nodes of an
 // earlier release could not read such settings, and would stop deciding for the tenant. recent, if not empty,
 // names a new signal or attribute that the rules use, which is refused for the same reason.
-func (k *Manager) checkVersion(document []byte, recent string) error {
+func (k *Manager) checkVersion(document []byte, s *Settings, recent string) error {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(document, &members); err != nil {
 		return err
@@ -158,6 +158,10 @@ func (k *Manager) checkVersion(document []byte, recent string) error {
 		if _, ok := members["require_chip"]; ok && !v.SupportsExpectedIdentity() {
 			return problem.New(problem.ClusterState, "a chip (require_chip) cannot be required before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave require_chip out")
+		}
+		if s.namesDocumentsWithoutMRZ(members) && !v.SupportsExpectedIdentity() {
+			return problem.New(problem.ClusterState, "layouts and the type driving_licence cannot be set before the cluster's upgrade is finalised").
+				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave them out")
 		}
 		if _, ok := members["minimum_age"]; ok && !v.SupportsExpectedIdentity() {
 			return problem.New(problem.ClusterState, "a minimum age (minimum_age) cannot be set before the cluster's upgrade is finalised").

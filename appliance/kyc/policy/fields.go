@@ -74,6 +74,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "require_chip", Label: "Chip required", Layout: Ticked, Otherwise: "for no document",
 			Help:   "These go to review unless their chip proves them. The trust store must have the issuers' CSCAs.",
 			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
+		{Path: "layouts", Label: "Own layouts", Layout: Listed, Otherwise: "only the built-in layouts", Inputs: []Input{{Label: "Layout", Kind: YAML}},
+			Help: "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout."},
 		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
 

@@ -200,6 +200,9 @@ func (f *Field) value(rows Rows) (any, error) {
 func (f *Field) rowValue(row []string) (any, error) {
 	object := map[string]any{}
 	for i := f.Keys; i < len(f.Inputs); i++ {
+		if f.Inputs[i].Kind == YAML {
+			return f.Inputs[i].parse(row[i])
+		}
 		if f.Inputs[i].Key == "" {
 			return f.Inputs[i].normalise(row[i]), nil
 		}

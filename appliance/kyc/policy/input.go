@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
@@ -8,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+
+	"gatehouse/appliance/base/strictyaml"
 )
 
 // Input is one value of a Field.
@@ -34,6 +37,7 @@ const (
 	Choice  InputKind = "choice"
 	Several InputKind = "several" // some of the choices, separated by commas
 	Codes   InputKind = "codes"   // upper-case words, separated by commas or spaces
+	YAML    InputKind = "yaml"    // an object, written on several lines
 )
 
 const on, off = "on", "off"
@@ -53,6 +57,9 @@ func (in *Input) format(value any) string {
 			return formatPercent(value)
 		}
 		return strconv.FormatFloat(value, 'f', -1, 64)
+	case map[string]any:
+		text, _ := json.Marshal(value) // it was decoded from JSON
+		return strings.TrimSpace(string(strictyaml.Blocks(text)))
 	case []any:
 		var all []string
 		for _, one := range value {
@@ -85,6 +92,10 @@ func (in *Input) normalise(text string) string {
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(Words(text)))), ", ")
 	case Codes:
 		return strings.Join(Words(strings.ToUpper(text)), ", ")
+	case YAML:
+		if object, err := readObject(text); err == nil {
+			return in.format(object)
+		}
 	case Rate:
 		return strings.Replace(strings.TrimSpace(strings.TrimSuffix(text, "%")), ",", ".", 1)
 	}
@@ -102,6 +113,8 @@ func (in *Input) parse(typed string) (any, error) {
 		return true, nil
 	case Several, Codes:
 		return Words(text), nil
+	case YAML:
+		return readObject(text)
 	case Integer:
 		n, err := strconv.ParseInt(text, 10, 32)
 		if errors.Is(err, strconv.ErrRange) {
@@ -119,6 +132,13 @@ func (in *Input) parse(typed string) (any, error) {
 		return v, nil
 	}
 	return text, nil
+}
+
+func readObject(text string) (object map[string]any, err error) {
+	if err := strictyaml.Read([]byte(text), &object).Err(); err != nil {
+		return nil, err
+	}
+	return object, nil
 }
 
 // describe returns the text with its unit.

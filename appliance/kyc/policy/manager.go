@@ -20,6 +20,7 @@ import (
 	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -63,14 +64,15 @@ func New(c Config) (*Manager, error) {
 // documents holds a tenant's parsed rules and settings, which do not depend on a model pack.
 type documents struct {
 	Settings  *Settings
-	baseRules *ruleset.Rules // the rules before the settings are applied
+	Layouts   []*layout.Layout // those of Settings, parsed
+	baseRules *ruleset.Rules   // the rules before the settings are applied
 	rules     *ruleset.Rules
 	// Version numbers; 0 is the built-in default.
 	RulesVersion, SettingsVersion uint64
 }
 
 func newDocuments(rules *ruleset.Rules, s *Settings) *documents {
-	return &documents{Settings: s, baseRules: rules, rules: rules.WithUrgency(s.urgency())}
+	return &documents{Settings: s, Layouts: s.parsedLayouts(), baseRules: rules, rules: rules.WithUrgency(s.urgency())}
 }
 
 // Policy is a tenant's rules and settings at one point in time, with the thresholds of one model pack.
@@ -334,6 +336,8 @@ format: 1
 # documents:                    # that are taken; else all but visas
 #   - {type: passport}
 #   - {type: identity_card, issuers: [AUT, DEU]}
+# layouts:                      # of documents without an MRZ; try one with 'gatehouse document read --layout'
+#   - {name: service-card, type: identity_card, base: captions, titles: [Service card], fields: {number: {captions: [Badge]}}}
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority

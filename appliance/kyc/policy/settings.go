@@ -44,6 +44,8 @@ type Settings struct {
 	Documents []AcceptedDocument `json:"documents"`
 	// RequireChip lists the documents that go to review unless their chip proves them.
 	RequireChip []AcceptedDocument `json:"require_chip"`
+	// Layouts holds the bank's own layouts of documents without an MRZ, each as layout.Parse reads it.
+	Layouts []map[string]any `json:"layouts"`
 	// MinimumAge is the age below which a holder goes to review; nil: 18.
 	MinimumAge *int `json:"minimum_age"`
 	Review     struct {
@@ -169,6 +171,7 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	checkDocuments(d, "documents", s.Documents)
 	checkDocuments(d, "require_chip", s.RequireChip)
+	s.checkLayouts(d)
 	if age := s.MinimumAge; age != nil && (*age < 0 || *age > maxMinimumAge) {
 		d.AddMistake("minimum_age", "minimum_age must be 0 to %d (0 means no minimum)", maxMinimumAge)
 	}
@@ -238,14 +241,15 @@ func checkDocuments(d *strictyaml.Document, member string, all []AcceptedDocumen
 	}
 }
 
-// documentFilter returns a predicate for the listed documents, or nil for the default.
+// documentFilter returns a predicate for the listed documents, or nil for the default. Only a document without an
+// MRZ can lack an issuer, and a reviewer then judges it.
 func documentFilter(all []AcceptedDocument) func(kind, issuer string) bool {
 	if len(all) == 0 {
 		return nil
 	}
 	return func(kind, issuer string) bool {
 		return slices.ContainsFunc(all, func(t AcceptedDocument) bool {
-			return t.Type == kind && (len(t.Issuers) == 0 || slices.Contains(t.Issuers, issuer))
+			return t.Type == kind && (len(t.Issuers) == 0 || issuer == "" || slices.Contains(t.Issuers, issuer))
 		})
 	}
 }

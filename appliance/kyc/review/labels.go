@@ -43,6 +43,14 @@ func ShortReason(code string) string {
 		return "MRZ obscured"
 	case "document.no_expiry", "document.expiry_unread":
 		return "No expiry date"
+	case "document.no_mrz":
+		return "Document without MRZ"
+	case "document.printed_date":
+		return "Check the printed dates"
+	case "document.unknown_layout":
+		return "Unknown kind of document"
+	case "document.unsupported_script":
+		return "Script not supported"
 	case "document.no_portrait":
 		return "No portrait"
 	case "document.not_taken":

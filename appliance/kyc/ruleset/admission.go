@@ -25,7 +25,7 @@ type Admission struct {
 
 // signals returns the admission signals for the attributes, or nil if the document was not read.
 func (a Admission) signals(of Attributes) []engine.Signal {
-	if of.DocumentType == "" {
+	if of.DocumentType == "" && of.Age == nil {
 		return nil
 	}
 	accepted := of.DocumentType != document.Visa
@@ -39,6 +39,9 @@ func (a Admission) signals(of Attributes) []engine.Signal {
 	// The signal omits the age, because it stays in the audit log after an erasure.
 	oldEnough := boolSignal(MinimumAge, minimum == 0 || of.Age != nil && *of.Age >= minimum)
 	oldEnough.Note = fmt.Sprintf("the minimum is %d years", minimum)
+	if of.DocumentType == "" { // The print does not name the type, so a reviewer must judge it.
+		return []engine.Signal{oldEnough}
+	}
 	return []engine.Signal{boolSignal(DocumentAccepted, accepted), oldEnough}
 }
 

@@ -30,9 +30,9 @@ const (
 // maxAge is above the age of anyone who has lived.
 const maxAge = 130
 
-// DocumentTypes returns the types of document that have an MRZ.
+// DocumentTypes returns the types of document that can be read.
 func DocumentTypes() []string {
-	return []string{document.Passport, document.IdentityCard, document.ResidencePermit, document.Visa, document.CrewCard}
+	return []string{document.Passport, document.IdentityCard, document.ResidencePermit, document.DrivingLicence, document.Visa, document.CrewCard}
 }
 
 // WithAttributes returns a copy of r for a document and holder with these attributes.

@@ -29,6 +29,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if err != nil {
 		return Decision{}, err
 	}
+	held = r.adaptWithoutMRZ(held, f)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
 	}

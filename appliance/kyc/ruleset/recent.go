@@ -13,6 +13,7 @@ func (r *Rules) FindRecentFeature(document []byte) string {
 		PrintConfirmed, PrintLegible, Complete, Ghost, NotPhotocopy, Colour, NotScreen, Validity,
 		NotSpecimen, NotSampleName, MinimumAge, ExpectedName, ExpectedBirth, SameIdentity,
 		Chip, // which begins the names of all signals of the chip
+		MachineReadable, KnownLayout, Script, "driving_licence",
 		Sanctions, PEP, AdverseMedia, OwnList,
 	} {
 		if bytes.Contains(document, []byte(signal)) {

@@ -69,6 +69,13 @@ const (
 	ChipRequired  = "document.chip.required"
 )
 
+// Names of the signals about a sharp and complete document without an MRZ. Each is only present if it fails.
+const (
+	MachineReadable = "document.machine_readable" // fails if the fields are from the print or a barcode
+	KnownLayout     = "document.known_layout"     // fails if no layout finds the fields
+	Script          = "document.script"           // fails if the holder's data is not in Latin script
+)
+
 // Names of the signals about whether the document is the applicant's.
 const (
 	MinimumAge    = "document.minimum_age"   // the holder has the tenant's minimum age
@@ -162,6 +169,9 @@ func Signals() []Signal {
 		{Name: Validity, Label: "Validity period plausible", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: MRZSide, Suspicious: true},
 		{Name: NotSpecimen, Label: "Not a specimen", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: NotSampleName, Label: "Not a specimen's name", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
+		{Name: MachineReadable, Label: "Kind of document has an MRZ", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
+		{Name: KnownLayout, Label: "Layout of the document known", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
+		{Name: Script, Label: "Script of the document supported", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: MinimumAge, Label: "Holder old enough", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: ExpectedName, Label: "Name as expected", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: ExpectedBirth, Label: "Date of birth as expected", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},

@@ -159,16 +159,11 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	if err != nil {
 		return nil, records.DamagedError(err, "the result of session "+row.Id)
 	}
-	var seen struct {
-		Document struct{ Fields map[string]document.Field }
-	}
+	var seen struct{ Document document.Document }
 	if err := json.Unmarshal(b, &seen); err != nil {
 		return nil, problem.New(problem.Damaged, "the result cannot be read").WithCause(err)
 	}
-	r.Document = map[string]string{}
-	for name, f := range seen.Document.Fields {
-		r.Document[name] = cmp.Or(f.Value, f.Visual)
-	}
+	r.Document = seen.Document.Values()
 	return r, nil
 }
 

@@ -14,13 +14,16 @@ func Fields() []Label {
 		{"number", "Number"}, {"issuer", "Issued by"}, {"issued", "Issued on"}, {"expiry", "Expires"}}
 }
 
-// Field is a field of a document as it was read from the MRZ and from the printed text.
+// Field is a field of a document as it was read from each source.
 type Field struct {
-	Name    string `json:"name"`
-	Label   string `json:"label"`
-	MRZ     string `json:"mrz"`
-	Printed string `json:"printed,omitempty"`
-	// Status is measurement.Confirmed, Conflicting or NotFound, or empty if the two were not compared.
+	Name    string            `json:"name"`
+	Label   string            `json:"label"`
+	MRZ     string            `json:"mrz"`
+	Printed string            `json:"printed,omitempty"`
+	Barcode string            `json:"barcode,omitempty"`
+	Chip    string            `json:"chip,omitempty"`
+	Sources []document.Source `json:"sources"`
+	// Status is measurement.Confirmed, Conflicting or NotFound, or empty if the sources were not compared.
 	Status string `json:"status,omitempty"`
 }
 
@@ -31,15 +34,20 @@ func CompareFields(read map[string]document.Field, printed []measurement.Printed
 		if !found {
 			continue
 		}
-		if name.Code == "expiry" && strings.HasPrefix(v.Value, "9999-") { // the document reader's value for "no expiry"
-			v.Value = "never"
+		in := func(s document.Source) string {
+			if name.Code == "expiry" && strings.HasPrefix(v.ValueIn(s), "9999-") { // the document reader's value for "no expiry"
+				return "never"
+			}
+			return v.ValueIn(s)
 		}
-		f := Field{Name: name.Code, Label: name.Text, MRZ: v.Value, Printed: v.Visual}
-		if i := slices.IndexFunc(printed, func(p measurement.PrintedField) bool { return p.Field == name.Code }); i >= 0 {
-			f.Printed, f.Status = printed[i].Printed, printed[i].Status
-		} else if v.Agreement == document.Conflicts { // another field, or a result of an earlier release
+		f := Field{Name: name.Code, Label: name.Text, MRZ: in(document.FromMRZ), Printed: in(document.FromPrint), Barcode: in(document.FromBarcode),
+			Chip: in(document.FromChip), Sources: v.Sources}
+		switch i := slices.IndexFunc(printed, func(p measurement.PrintedField) bool { return p.Field == name.Code }); {
+		case len(v.Differing) > 0:
 			f.Status = measurement.Conflicting
-		} else if v.Agreement != "" {
+		case i >= 0:
+			f.Printed, f.Status = printed[i].Printed, printed[i].Status
+		case len(v.Sources) > 1:
 			f.Status = measurement.Confirmed
 		}
 		all = append(all, f)
@@ -47,7 +55,7 @@ func CompareFields(read map[string]document.Field, printed []measurement.Printed
 	return all
 }
 
-// Comparison says how the printed text relates to the MRZ.
+// Comparison says how the sources relate.
 func (f Field) Comparison() string {
 	return lookup([]Label{{measurement.Confirmed, "= confirmed"}, {measurement.Conflicting, "≠ conflicting"}, {measurement.NotFound, "– not found"},
 		{"", "– not compared"}}, f.Status)

@@ -166,14 +166,7 @@ func (x *Session) identityBlocks() (blocks []document.Block) {
 			fact("Also screened", strings.Join(m.Others, "\n"))))
 	}
 	if d := x.Document; d != nil {
-		t := table("No field could be read from the document.", "Field", "MRZ", "Printed", "Compared")
-		for _, f := range d.Fields {
-			row := plain(f.Label, f.MRZ, f.Printed, f.Comparison())
-			if f.Status == measurement.Conflicting {
-				row[3].Tone = document.Bad
-			}
-			t.Rows = append(t.Rows, row)
-		}
+		t := fieldTable(d.Fields)
 		blocks = append(blocks, facts(fact("Document type", words(d.Type)), code("Machine-readable zone", strings.Join(d.MRZ, "\n"))), t)
 	}
 	if len(x.Corrections) > 0 {
@@ -349,4 +342,30 @@ func hitStatus(h *screening.Hit) document.Text {
 		return document.Text{Value: "Alert, not judged", Tone: document.Warning}
 	}
 	return document.Text{Value: "Below the alert threshold", Tone: document.Muted}
+}
+
+// fieldTable lays out a document's fields, with columns for the chip and the barcode only if they have values.
+func fieldTable(fields []wording.Field) document.Table {
+	hasChip := slices.ContainsFunc(fields, func(f wording.Field) bool { return f.Chip != "" })
+	hasBarcode := slices.ContainsFunc(fields, func(f wording.Field) bool { return f.Barcode != "" })
+	columns := func(f wording.Field, result string) []string {
+		all := []string{f.Label, f.MRZ}
+		if hasChip {
+			all = append(all, f.Chip)
+		}
+		if hasBarcode {
+			all = append(all, f.Barcode)
+		}
+		return append(all, f.Printed, result)
+	}
+	heads := wording.Field{Label: "Field", MRZ: "MRZ", Chip: "Chip", Barcode: "Barcode", Printed: "Printed"}
+	t := table("No field could be read from the document.", columns(heads, "Compared")...)
+	for _, f := range fields {
+		row := plain(columns(f, f.Comparison())...)
+		if f.Status == measurement.Conflicting {
+			row[len(row)-1].Tone = document.Bad
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	return t
 }

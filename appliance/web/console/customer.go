@@ -174,7 +174,7 @@ func identityFacts(u *subject.Profile) (all []ui.Pair) {
 		if u.Document == nil {
 			return ""
 		}
-		return u.Document.Fields[name].Value
+		return u.Document.Values()[name]
 	}
 	kind, expiry := "", formatDay(field("expiry"))
 	if u.Document != nil && u.Document.Type != "unknown" {

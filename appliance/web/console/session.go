@@ -182,7 +182,8 @@ func toPercent(v float64) int { return int(100*max(0, min(v, 1)) + 0.5) }
 func (d *resultDetail) fieldRows() []ui.Field {
 	var conflicting, others []ui.Field
 	for _, f := range wording.CompareFields(d.Document.Fields, d.Print) {
-		row := ui.Field{Name: f.Label, MRZ: f.MRZ, Print: f.Printed, Says: f.Comparison(), Differs: f.Status == measurement.Conflicting}
+		row := ui.Field{Name: f.Label, MRZ: f.MRZ, Print: f.Printed, Barcode: f.Barcode, Chip: f.Chip, Says: f.Comparison(),
+			Differs: f.Status == measurement.Conflicting}
 		if row.Differs {
 			conflicting = append(conflicting, row)
 		} else {

@@ -126,6 +126,8 @@ func settingControl(in *policy.Input, value string) ui.SettingInput {
 		for _, one := range choices {
 			c.Options = append(c.Options, ui.Option{Value: one, Text: one, Chosen: slices.Contains(chosen, one)})
 		}
+	case in.Kind == policy.YAML:
+		c.Control = "lines"
 	case in.Kind == policy.Text:
 		c.Suggest = len(in.Choices) > 0
 	case len(in.Choices) > 0:

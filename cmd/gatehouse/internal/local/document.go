@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
 )
 
 func DocumentCommand() cli.Command {
@@ -38,11 +40,29 @@ A PDF may contain two pages, the front and the back of a document. The command r
 the page with the more reliable MRZ, and prints its page number. Blank pages are ignored
 and not counted.
 
-A picture without a document gives an empty result. Barcodes are not read.`,
+A document without an MRZ, such as a driving licence, is read from its print and its
+barcode. Each field names its sources and says whether they agree. Such a document is
+never trusted. --layout tries a layout file of your own before the built-in layouts
+(docs/layouts.md); put it into the tenant's settings to use it in verifications.
+
+A picture without a document gives an empty result.`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			noText := fs.Bool("no-text", false, "read only the MRZ")
+			var layouts []string
+			fs.Func("layout", "`FILE` with the layout of a document without an MRZ; may be repeated", func(s string) error {
+				layouts = append(layouts, s)
+				return nil
+			})
 			return func(ctx context.Context, c *cli.Call, files []string) error {
-				return runDocumentRead(ctx, c, files, !*noText)
+				own, err := readLayouts(ctx, layouts)
+				if err != nil {
+					return err
+				}
+				o := document.Options{Today: time.Now(), Text: document.TextAlways, Layouts: own}
+				if *noText {
+					o.Text = document.TextNever
+				}
+				return runDocumentRead(ctx, c, files, o)
 			}
 		},
 	}
@@ -55,16 +75,27 @@ type documentResult struct {
 	TimingsMS map[string]float64 `json:"timings_ms"`
 }
 
-func runDocumentRead(ctx context.Context, c *cli.Call, files []string, text bool) error {
+func readLayouts(ctx context.Context, files []string) (all []*layout.Layout, err error) {
+	for _, file := range files {
+		data, err := cli.ReadFile(ctx, file)
+		if err != nil {
+			return nil, err
+		}
+		l, err := layout.Parse(data)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+		all = append(all, l)
+	}
+	return all, nil
+}
+
+func runDocumentRead(ctx context.Context, c *cli.Call, files []string, o document.Options) error {
 	e, err := c.OpenEngine()
 	if err != nil {
 		return err
 	}
 	defer e.Close()
-	today, mode := time.Now(), document.TextNever
-	if text {
-		mode = document.TextAlways
-	}
 	return cli.RunBatch(ctx, c, files, e.Workers(), func(ctx context.Context, file string) (documentResult, error) {
 		start := time.Now()
 		sides, err := cli.DecodeFile(ctx, file, e.DecodePages)
@@ -72,7 +103,7 @@ func runDocumentRead(ctx context.Context, c *cli.Call, files []string, text bool
 			return documentResult{}, err
 		}
 		decoded := time.Now()
-		read, side, err := e.Documents.ReadSides(ctx, sides, document.Options{Today: today, Text: mode})
+		read, side, err := e.Documents.ReadSides(ctx, sides, o)
 		if err != nil {
 			return documentResult{}, err
 		}
@@ -91,6 +122,7 @@ func (r documentResult) describe() string {
 	m := r.MRZ
 	if m == nil {
 		w.WriteString(", no machine-readable zone\n")
+		describeWithoutMRZ(&w, r.Document)
 	} else {
 		f := &m.Fields
 		fmt.Fprintf(&w, ", %s, valid: %t, trusted: %t\n", m.Format, m.Valid, r.Trusted)
@@ -121,9 +153,9 @@ func (r documentResult) describe() string {
 		}
 	}
 	for _, name := range slices.Sorted(slices.Values(document.PrintedFields())) {
-		if f, ok := r.Fields[name]; f.Agreement != "" {
+		if f, ok := r.Fields[name]; m != nil && f.Agreement != "" {
 			fmt.Fprintf(&w, "  %-14s %s: the printed text says %q\n", name, f.Agreement, f.Visual)
-		} else if ok && r.Print != nil {
+		} else if ok && m != nil && r.Print != nil {
 			fmt.Fprintf(&w, "  %-14s not found in the printed text\n", name)
 		}
 	}
@@ -137,4 +169,39 @@ func (r documentResult) describe() string {
 		}
 	}
 	return w.String()
+}
+
+// describeWithoutMRZ prints the fields of a document without an MRZ with their sources, or why it has none.
+func describeWithoutMRZ(w *strings.Builder, d *document.Document) {
+	for _, name := range slices.Sorted(maps.Keys(d.Fields)) {
+		f := d.Fields[name]
+		var sources []string
+		for _, s := range f.Sources {
+			text := string(s)
+			if slices.Contains(d.Signed, s) {
+				text = "signed " + text
+			}
+			if other, differs := f.Differing[s]; differs {
+				text += fmt.Sprintf(" DISAGREES: %q", other)
+			}
+			sources = append(sources, text)
+		}
+		if f.Value == document.NoExpiry {
+			f.Value = "never"
+		}
+		fmt.Fprintf(w, "  %-14s %s (%s)\n", strings.ReplaceAll(name, "_", " "), cli.OneLine(f.Value), strings.Join(sources, ", "))
+	}
+	switch {
+	case d.ShouldHaveMRZ():
+		w.WriteString("  this document has an MRZ, which is cut off, covered or illegible\n")
+	case d.Outcome == layout.Found:
+		fmt.Fprintf(w, "  read by the layout %s\n", d.Layout)
+	case d.Identity() != nil:
+	case d.Outcome == layout.UnsupportedScript:
+		fmt.Fprintf(w, "  unsupported script: %s\n", cmp.Or(d.Script, "not Latin"))
+	case d.Outcome == layout.UnknownLayout:
+		w.WriteString("  unknown layout: the holder's data was not found\n")
+	case d.Outcome == layout.Illegible:
+		w.WriteString("  the text is too blurred or too small to read\n")
+	}
 }

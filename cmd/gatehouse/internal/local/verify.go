@@ -170,6 +170,9 @@ func describeVerification(r *measurement.Result) string {
 		for _, l := range m.Lines {
 			fmt.Fprintf(&w, "  %s\n", l)
 		}
+	} else if len(r.Document.Fields) > 0 {
+		fmt.Fprintf(&w, "\nDocument: %s, no machine-readable zone\n", r.Document.Type)
+		describeWithoutMRZ(&w, r.Document)
 	}
 	cli.DescribePrintedFields(&w, r.Print)
 	w.WriteString("\nSignals:\n")

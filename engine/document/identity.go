@@ -1,0 +1,58 @@
+package document
+
+import (
+	"strings"
+
+	"gatehouse/engine/document/mrz"
+)
+
+// Identity returns the holder's data for any kind of document, or nil if there is neither an MRZ nor a name. Given
+// names that the MRZ truncates are completed from the print. Names from another source keep their diacritics.
+func (d *Document) Identity() *mrz.Fields {
+	switch {
+	case d == nil:
+		return nil
+	case d.MRZ != nil:
+		f, given := d.MRZ.Fields, d.Fields[FieldGiven]
+		if printed := mrz.Transliterate(given.Visual); f.NameTruncated && given.Agreement.Agrees() && strings.HasPrefix(printed, f.GivenNames) {
+			f.GivenNames = printed
+		}
+		return &f
+	}
+	value := func(name string) string { return d.Fields[name].Value }
+	if value(FieldSurname)+value(FieldGiven) == "" {
+		return nil
+	}
+	date := func(name string) mrz.Date {
+		iso := value(name)
+		return mrz.Date{ISO: iso, Possible: iso != "", Unlimited: iso == NoExpiry}
+	}
+	return &mrz.Fields{Issuer: value(FieldIssuer), Surname: value(FieldSurname), GivenNames: value(FieldGiven), Number: value(FieldNumber),
+		Nationality: value(FieldNationality), Birth: date(FieldBirth), Sex: value(FieldSex), Expiry: date(FieldExpiry), Issued: value(FieldIssued)}
+}
+
+// UsableIdentity is like Identity, but returns nil if a check digit shows that the MRZ was misread.
+func (d *Document) UsableIdentity() *mrz.Fields {
+	if d != nil && d.MRZ != nil && !d.MRZ.Valid {
+		return nil
+	}
+	return d.Identity()
+}
+
+// Values returns the value of each field, with the given names of Identity.
+func (d *Document) Values() map[string]string {
+	all := map[string]string{}
+	for name, f := range d.Fields {
+		all[name] = f.Value
+	}
+	if id := d.Identity(); id != nil && id.GivenNames != "" {
+		all[FieldGiven] = id.GivenNames
+	}
+	return all
+}
+
+// ShouldHaveMRZ reports whether a document in which no MRZ was found is known to have one: it is a passport or a
+// visa, or a part of the MRZ is in the picture. The one line of a licence is not needed.
+func (d *Document) ShouldHaveMRZ() bool {
+	return d.Type == Passport || d.Type == Visa || d.fragment && d.Type != DrivingLicence
+}
