@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Every error of this package wraps one of these.
+// Every error about the content of a file wraps one of these.
 var (
 	ErrMalformed     = errors.New("malformed data")
 	ErrUnsupported   = errors.New("unsupported algorithm or format")
@@ -43,7 +43,7 @@ const (
 	CloneExcluded     Clone = "excluded"      // the chip signed the nonce
 	CloneSuspected    Clone = "suspected"     // the response is wrong
 	CloneNotChecked   Clone = "not_checked"   // DG15, the nonce or the response is missing, or passive authentication failed
-	CloneNotSupported Clone = "not_supported" // the chip has no key for active authentication
+	CloneNotSupported Clone = "not_supported" // EF.SOD lists no key for active authentication
 )
 
 // NonceSize is the length of the challenge for active authentication.
@@ -55,7 +55,7 @@ type Anchors struct {
 	CRLs  []*CRL         // each counts only if a CSCA of the signer's country signed it
 }
 
-// Result describes a chip. Its data is set only if Status is Authentic, so that it cannot be used by mistake.
+// Result describes a chip. MRZ, Portrait and FullName are set only if it is Authentic, so that they cannot be used by mistake.
 type Result struct {
 	Status Status
 	Err    error // why Status is not Authentic
