@@ -24,7 +24,7 @@ const (
 )
 
 const (
-	maxDepth      = 32 // of elements without a length; real files reach 8
+	maxDepth      = 32 // of elements without a length
 	maxIntegerLen = maxRSABits/8 + 1
 	indefinite    = -1
 )

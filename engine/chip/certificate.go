@@ -36,6 +36,7 @@ type Certificate struct {
 
 	signed          signed
 	subject, issuer name
+	keyInfo         []byte
 	key             publicKey
 	isCA            bool
 	hasConstraints  bool
@@ -96,7 +97,8 @@ func parseCertificate(b []byte) (*Certificate, error) {
 	validity := e.read(tagSequence)
 	c.NotBefore, c.NotAfter = validity.time(), validity.time()
 	c.subject = e.name()
-	c.key = parseKey(e.read(tagSequence).raw)
+	c.keyInfo = e.read(tagSequence).raw
+	c.key = parseKey(c.keyInfo)
 	c.Subject, c.Issuer, c.Country, c.Algorithm = c.subject.text, c.issuer.text, c.subject.country, c.key.String()
 	e.skip(0x81) // unique identifiers
 	e.skip(0x82)

@@ -1,6 +1,7 @@
 package chip
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -31,10 +32,12 @@ func (s *chainSearch) from(c *Certificate) (chain, error) {
 	var found chain
 	failure := fmt.Errorf("%w: %q, key %.32X", ErrUnknownCSCA, c.Issuer, c.AuthorityKeyID)
 	for _, anchor := range s.anchors {
-		if !anchor.mayHaveIssued(c.issuer, c.AuthorityKeyID) || anchor.CheckCSCA() != nil || c.isCA && c.Country != anchor.Country {
+		if !anchor.mayCertify(c) {
 			continue
 		}
-		if err := c.CheckSignatureFrom(anchor); err == nil {
+		if found.anchor != nil && bytes.Equal(found.anchor.keyInfo, anchor.keyInfo) { // most keys have a self-signed and a link certificate
+			found.issuers = append(found.issuers, anchor)
+		} else if err := c.CheckSignatureFrom(anchor); err == nil {
 			found.issuers, found.anchor = append(found.issuers, anchor), anchor
 		} else if anchor.hasKeyID(c.AuthorityKeyID) || errors.Is(err, ErrUnsupported) {
 			failure = fmt.Errorf("the certificate of %q: %w", c.Subject, err)
@@ -44,9 +47,8 @@ func (s *chainSearch) from(c *Certificate) (chain, error) {
 		return found, nil
 	}
 	for _, link := range s.links {
-		// A link certificate renews a country's key. It is no way to certify another country's.
-		if !link.isCA || !link.mayHaveIssued(c.issuer, c.AuthorityKeyID) || link.hasKeyID(link.AuthorityKeyID) || link.CheckCSCA() != nil ||
-			c.isCA && c.Country != link.Country || slices.Contains(s.tried, link) || len(s.tried) == maxLinkChecks {
+		isLink := link.isCA && !link.hasKeyID(link.AuthorityKeyID)
+		if !isLink || !link.mayCertify(c) || slices.Contains(s.tried, link) || len(s.tried) == maxLinkChecks {
 			continue
 		}
 		if s.tried = append(s.tried, link); c.CheckSignatureFrom(link) != nil {
@@ -57,6 +59,12 @@ func (s *chainSearch) from(c *Certificate) (chain, error) {
 		}
 	}
 	return chain{}, failure
+}
+
+// mayCertify selects the CSCAs that are worth trying. A link certificate renews a country's key, and is no way
+// to certify another country's.
+func (c *Certificate) mayCertify(other *Certificate) bool {
+	return c.mayHaveIssued(other.issuer, other.AuthorityKeyID) && c.CheckCSCA() == nil && (!other.isCA || other.Country == c.Country)
 }
 
 // checkRevocation reports whether a genuine CRL covers the signer, and fails if one lists any part of the chain.

@@ -16,7 +16,7 @@ const (
 	oidPrimeField = "1.2.840.10045.1.1"
 
 	minRSABits = 1024
-	maxRSABits = 16384 // the largest CSCA has 6144
+	maxRSABits = 16384 // the largest in the German and the Dutch master list has 6144
 )
 
 // publicKey holds one of two kinds of key, or the reason why the key cannot be used.

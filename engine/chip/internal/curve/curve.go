@@ -1,5 +1,5 @@
 // Package curve holds the elliptic curves of travel documents. The standard library has no Brainpool curves,
-// and the libraries that add them lack the sizes 224 and 320, which chips in circulation use. The arithmetic
+// and ProtonMail's go-crypto lacks the sizes 224 and 320, which chips may use. The arithmetic
 // does not take constant time, so it is for public values and public test keys only.
 package curve
 
