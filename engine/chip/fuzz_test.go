@@ -12,7 +12,8 @@ import (
 
 func checkTyped(t *testing.T, errs ...error) {
 	t.Helper()
-	kinds := []error{nil, chip.ErrMalformed, chip.ErrUnsupported, chip.ErrTampered, chip.ErrUnknownCSCA, chip.ErrRevoked, chip.ErrInvalidSigner, chip.ErrBiometric}
+	kinds := []error{nil, chip.ErrMalformed, chip.ErrUnsupported, chip.ErrTampered, chip.ErrUnknownCSCA, chip.ErrRevoked,
+		chip.ErrInvalidSigner, chip.ErrBiometric}
 	for _, err := range errs {
 		if !slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) }) {
 			t.Errorf("an error without a type: %v", err)
