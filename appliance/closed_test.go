@@ -100,6 +100,8 @@ func hold(t *testing.T, options ...appliancetest.Option) *held {
 		}
 	}
 	h.have["filled"], h.have["begun"] = h.all.FilledOf(t, "customer 1"), h.all.Create(t)
+	h.have["chipped"] = h.all.Create(t)
+	h.all.PutChip(t, h.have["chipped"], appliancetest.Chip(t)).Want(t, 200)
 	h.have["client"] = n.Home.NewKey(t, access.Monitor).ID
 	h.have["entry"] = h.all.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
 		appliancetest.Part{Name: "reason", Bytes: []byte("x")})).Want(t, 201).Text(t, "id")
@@ -146,7 +148,9 @@ func (h *held) example(t *testing.T, r access.Route, name string) (path string, 
 	t.Helper()
 	have := h.have
 	switch r.Operation {
-	case "putEvidence":
+	case "getChip":
+		have = map[string]string{"session": h.have["chipped"]}
+	case "putEvidence", "putChip":
 		have = map[string]string{"session": h.have["begun"], "slot": "document_front"}
 	case "submitSession":
 		have = map[string]string{"session": h.have["filled"]}

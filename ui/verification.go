@@ -9,7 +9,7 @@ type FormValue struct{ Name, Value, Error string }
 type FileField struct {
 	FormValue
 	Label, Icon, Hint string
-	Required          bool
+	Required, Multiple bool
 	Retake            string // why the previous file was refused, if it was
 	TriesLeft         int
 }
@@ -21,6 +21,7 @@ type NewVerification struct {
 	Consent, Version, Channel, When, Day   FormValue
 	Channels                               []Option
 	Files                                  []FileField
+	Chip FileField
 	Formats                                string
 }
 

@@ -1597,6 +1597,25 @@ type Cases struct {
 	Overdue int `json:"overdue"`
 }
 
+// Chip A stored reading of the document's chip
+type Chip struct {
+	AddedAt time.Time `json:"added_at"`
+	Bytes   int64     `json:"bytes"`
+
+	// Id Its id as evidence
+	Id    string `json:"id"`
+	Tries int    `json:"tries"`
+}
+
+// ChipForm defines model for ChipForm.
+type ChipForm struct {
+	// Chip EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together
+	Chip [][]byte `json:"chip"`
+
+	// ChipResponse The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, without the status bytes. Needs DG15
+	ChipResponse *[]byte `json:"chip_response,omitempty"`
+}
+
 // ChipReport What was found of the document's chip. Only for the roles reviewer and compliance
 type ChipReport struct {
 	// Clone Active authentication: `excluded`, `suspected`, `not_checked` or `not_supported`
@@ -3657,11 +3676,19 @@ type Session struct {
 	Audit   *LogHead `json:"audit,omitempty"`
 
 	// Case The case of a session that people must decide. Absent in lists
-	Case      *string   `json:"case,omitempty"`
+	Case *string `json:"case,omitempty"`
+
+	// Chip A stored reading of the document's chip
+	Chip *Chip `json:"chip,omitempty"`
+
+	// ChipNonce The challenge for the chip's active authentication: 8 random bytes in hexadecimal. Present while the session accepts evidence or has chip data, unless it began before an upgrade was finalised
+	ChipNonce *string   `json:"chip_nonce,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 
 	// Decision What the rules decided. `state` and `review` say what people made of it
-	Decision  *Decision  `json:"decision,omitempty"`
+	Decision *Decision `json:"decision,omitempty"`
+
+	// Evidence The pictures
 	Evidence  []Evidence `json:"evidence"`
 	ExpiresAt time.Time  `json:"expires_at"`
 
@@ -4277,6 +4304,8 @@ type Users struct {
 
 // VerificationForm defines model for VerificationForm.
 type VerificationForm struct {
+	// Chip EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together
+	Chip          *[][]byte      `json:"chip,omitempty"`
 	DocumentBack  *[]byte        `json:"document_back,omitempty"`
 	DocumentFront []byte         `json:"document_front"`
 	Selfie        []byte         `json:"selfie"`
@@ -4905,6 +4934,15 @@ type GetSessionParams struct {
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
+// GetChipParams defines parameters for GetChip.
+type GetChipParams struct {
+	// Evidence Id of a reading that an earlier decision was based on (default: the current one)
+	Evidence *string `form:"evidence,omitempty" json:"evidence,omitempty"`
+
+	// Purpose Why the personal data is needed; recorded in the audit log
+	Purpose PurposeHeader `json:"Purpose"`
+}
+
 // StreamSessionParams defines parameters for StreamSession.
 type StreamSessionParams struct {
 	// Until What to wait for. `decided`, the default, ends with the rules' decision, which may be `review`. `final` also waits for a reviewer's decision
@@ -5224,6 +5262,9 @@ type AddSlotJSONRequestBody = SlotRequest
 
 // CreateSessionJSONRequestBody defines body for CreateSession for application/json ContentType.
 type CreateSessionJSONRequestBody = SessionRequest
+
+// PutChipMultipartRequestBody defines body for PutChip for multipart/form-data ContentType.
+type PutChipMultipartRequestBody = ChipForm
 
 // ChangeSettingsJSONRequestBody defines body for ChangeSettings for application/json ContentType.
 type ChangeSettingsJSONRequestBody = PolicyRequest

@@ -2124,6 +2124,61 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/chip:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    put:
+      operationId: putChip
+      x-roles: [operator]
+      x-audit: session.evidence.add
+      x-traits: [bulk]
+      tags: [sessions]
+      summary: Upload the data of the document's chip
+      description: |
+        Send one reading of the chip in one request: a part `chip` for each file, and
+        the chip's answer to the session's `chip_nonce` as `chip_response`. The reading
+        is stored completely or not at all, and replaces an earlier one. A session
+        accepts three; the same bytes again do not count. The structure of the files is
+        checked at once, their signatures when the session is submitted. A request with
+        fingerprints or irises (DG3, DG4) is refused.
+      requestBody:
+        required: true
+        content:
+          multipart/form-data:
+            schema: {$ref: "#/components/schemas/ChipForm"}
+      responses:
+        "200": {description: Stored, content: {application/json: {schema: {$ref: "#/components/schemas/Chip"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    get:
+      operationId: getChip
+      x-roles: [reviewer, compliance]
+      x-audit: access.evidence
+      tags: [sessions]
+      summary: Download the data of the document's chip
+      parameters:
+        - {$ref: "#/components/parameters/PurposeHeader"}
+        - {name: evidence, in: query, description: "Id of a reading that an earlier decision was based on (default: the current one)", schema: {type: string, maxLength: 64}}
+      responses:
+        "200":
+          description: "An archive of `SOD.bin`, `DG1.bin`, `DG2.bin` and so on, with the response as `AA.bin`"
+          content:
+            application/zip: {schema: {type: string, format: binary}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/submit:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}]
     post:
@@ -2238,6 +2293,9 @@ paths:
 
         If a picture must be taken again, the answer names it in `retakes`: upload it to
         the session and submit that.
+
+        Parts named `chip` add the files of the document's chip. Active authentication
+        needs a session's nonce first, so it is not possible in one call.
       parameters:
         - {$ref: "#/components/parameters/Wait"}
         - {$ref: "#/components/parameters/Until"}
@@ -5042,7 +5100,13 @@ components:
         expires_at: {type: string, format: date-time}
         submitted_at: {type: string, format: date-time}
         finished_at: {type: string, format: date-time}
-        evidence: {type: array, items: {$ref: "#/components/schemas/Evidence"}}
+        evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
+        chip: {$ref: "#/components/schemas/Chip"}
+        chip_nonce:
+          type: string
+          description: >-
+            The challenge for the chip's active authentication: 8 random bytes in hexadecimal. Present while the session
+            accepts evidence or has chip data, unless it began before an upgrade was finalised
         attempt: {type: integer, description: "How often processing was started"}
         failure: {type: string, description: Why it failed or was returned}
         retakes:
@@ -5191,6 +5255,28 @@ components:
         not_screened: {type: string, description: As in the session's decision}
         review: {$ref: "#/components/schemas/Review"}
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+    Chip:
+      type: object
+      description: A stored reading of the document's chip
+      required: [id, bytes, tries, added_at]
+      properties:
+        id: {type: string, description: Its id as evidence}
+        bytes: {type: integer, format: int64}
+        tries: {type: integer}
+        added_at: {type: string, format: date-time}
+    ChipForm:
+      type: object
+      additionalProperties: false
+      required: [chip]
+      properties:
+        chip:
+          type: array
+          description: "EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together"
+          items: {type: string, format: binary}
+        chip_response:
+          type: string
+          format: binary
+          description: "The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, without the status bytes. Needs DG15"
     VerificationForm:
       type: object
       additionalProperties: false
@@ -5200,6 +5286,10 @@ components:
         document_front: {type: string, format: binary}
         document_back: {type: string, format: binary}
         selfie: {type: string, format: binary}
+        chip:
+          type: array
+          description: "EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together"
+          items: {type: string, format: binary}
     CompareForm:
       type: object
       additionalProperties: false

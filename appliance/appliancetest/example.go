@@ -54,6 +54,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(Request(""))
 	case "putEvidence":
 		body = &Body{Kind: "image/jpeg", Bytes: p.Document}
+	case "putChip":
+		body = Form(t, ChipParts(Chip(t))...)
 	case "verify":
 		body, path = VerificationForm(t, p.Document, p.Selfie), path+"?wait=30s"
 	case "compareFaces":
@@ -124,7 +126,7 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body, headers = JSON(`{"text":"customer"}`), []string{"Purpose: support"}
 	case "screenName":
 		body = JSON(`{"name":"Utopia Trading"}`)
-	case "getEvidence", "getResult", "getSubject", "getScreeningHistory", "getBlocked", "getCase", "getHold", "exportSubject",
+	case "getEvidence", "getChip", "getResult", "getSubject", "getScreeningHistory", "getBlocked", "getCase", "getHold", "exportSubject",
 		"getSessionReport", "getSubjectReport":
 		headers = []string{"Purpose: review"}
 	case "eraseSubject", "removeBlocked":

@@ -46,10 +46,11 @@ func readerFactory(p *io.SectionReader) func() io.Reader {
 	return func() io.Reader { return io.NewSectionReader(p, 0, p.Size()) }
 }
 
-// Verification holds all inputs of a verification. DocumentBack may be nil.
+// Verification holds all inputs of a verification. DocumentBack and Chip may be nil.
 type Verification struct {
 	Session                             api.SessionRequest
 	DocumentFront, DocumentBack, Selfie *Picture
+	Chip                                *Chip // without a Response
 }
 
 // requestBody streams the verification as a form.
@@ -58,9 +59,10 @@ func (v *Verification) requestBody(key string) (*body, error) {
 	if err != nil {
 		return nil, fmt.Errorf("writing the request: %w", err)
 	}
-	return multipartBody(key, formPart{name: "session", kind: "application/json", text: string(session)},
+	// The chip comes first, so that the node can refuse a file before it creates the session.
+	return multipartBody(key, append(v.Chip.formParts(), formPart{name: "session", kind: "application/json", text: string(session)},
 		formPart{name: "document_front", picture: v.DocumentFront}, formPart{name: "document_back", picture: v.DocumentBack},
-		formPart{name: "selfie", picture: v.Selfie})
+		formPart{name: "selfie", picture: v.Selfie})...)
 }
 
 // formPart is a picture, file or text in a multipart form. An empty part is omitted.

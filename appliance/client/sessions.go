@@ -76,7 +76,11 @@ func (c *Client) PutEvidence(ctx context.Context, session string, slot api.Slot,
 // Evidence writes an uploaded picture to w and returns its media type. After an error, the output is
 // incomplete.
 func (c *Client) Evidence(ctx context.Context, session string, slot api.Slot, why api.Purpose, w io.Writer) (string, error) {
-	resp, err := c.send(ctx, newGet("v1", "sessions", session, "evidence", string(slot)).withPurpose(why))
+	return c.copyEvidence(ctx, newGet("v1", "sessions", session, "evidence", string(slot)).withPurpose(why), w)
+}
+
+func (c *Client) copyEvidence(ctx context.Context, r request, w io.Writer) (string, error) {
+	resp, err := c.send(ctx, r)
 	if err != nil {
 		return "", err
 	}

@@ -124,6 +124,10 @@ func (g *generator) proceed(s *command.Session) {
 		g.decideSession(s)
 		return
 	}
+	if oneOf(g, true, false, false, false, false, false, false, false) {
+		g.upload(s, state.SlotChip)
+		return
+	}
 	for _, slot := range state.RequiredSlots() {
 		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
 			g.upload(s, slot)

@@ -91,6 +91,8 @@ func Routes() []Route {
 		{"getSession", "GET", "/v1/sessions/{session}", []Role{Operator, Reviewer, Compliance}, "", 0},
 		{"putEvidence", "PUT", "/v1/sessions/{session}/evidence/{slot}", []Role{Operator}, "session.evidence.add", Bulk},
 		{"getEvidence", "GET", "/v1/sessions/{session}/evidence/{slot}", []Role{Reviewer, Compliance}, "access.evidence", 0},
+		{"putChip", "PUT", "/v1/sessions/{session}/chip", []Role{Operator}, "session.evidence.add", Bulk},
+		{"getChip", "GET", "/v1/sessions/{session}/chip", []Role{Reviewer, Compliance}, "access.evidence", 0},
 		{"submitSession", "POST", "/v1/sessions/{session}/submit", []Role{Operator}, "session.submit", 0},
 		{"streamSession", "GET", "/v1/sessions/{session}/events", []Role{Operator, Reviewer, Compliance}, "", 0},
 		{"getSessionReport", "GET", "/v1/sessions/{session}/report", []Role{Reviewer, Compliance}, "access.report", 0},

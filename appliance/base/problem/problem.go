@@ -24,6 +24,7 @@ const (
 	BadMediaType    Kind = "media-type"
 	NotAPicture     Kind = "not-a-picture"
 	NotASpecimen    Kind = "not-a-specimen"
+	NotAChip        Kind = "not-a-chip"
 	NotAList        Kind = "not-a-list"
 	NotAPack        Kind = "not-a-pack"
 	TooLarge        Kind = "too-large"
@@ -87,6 +88,7 @@ var kinds = map[Kind]struct {
 	NotAPicture:   {422, "The picture cannot be used", "send a complete " + format.Names() + " picture"},
 	NotASpecimen: {422, "A test tenant does not accept the picture",
 		"send a picture made by 'gatehouse specimen test'; for real pictures use a credential of a real tenant"},
+	NotAChip: {422, "The chip data cannot be used", "send EF.SOD, DG1, DG2 and any other data groups in one request, each exactly as it was read"},
 	NotAList: {422, "The file cannot be used as a screening list",
 		"send all files of the list as they were published, or a CSV file as /v1/openapi.yaml describes it"},
 	NotAPack:        {422, "The model pack cannot be used", "send a pack file made by 'gatehouse models build' and calibrated by 'gatehouse models eval'"},

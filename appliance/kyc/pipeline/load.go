@@ -46,7 +46,7 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 	if err != nil {
 		return nil, err
 	}
-	in := &measurement.Evidence{Expected: expected}
+	in := &measurement.Evidence{Expected: expected, Nonce: row.ChipNonce}
 	for _, e := range records.SortedEvidence(row.Evidence) {
 		if e.Refused != "" {
 			continue
@@ -62,10 +62,12 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 			in.DocumentBack = b
 		case state.SlotSelfie:
 			in.Selfie = b
-		default:
-			if state.LookupSlot(e.Slot).Kind == state.FrameSlot {
-				in.Frames = append(in.Frames, b)
+		case state.SlotChip:
+			if in.Chip, err = records.UnpackChip(b); err != nil {
+				return nil, err
 			}
+		default:
+			in.Frames = append(in.Frames, b)
 		}
 	}
 	return in, nil

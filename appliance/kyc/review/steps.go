@@ -179,6 +179,9 @@ func (s *Service) RequestRetake(ctx context.Context, c access.Caller, of string,
 		if err := s.checkReason(why, Retake); err != nil {
 			return nil, err
 		}
+		if !state.LookupSlot(slot).IsPicture() {
+			return nil, problem.New(problem.BadValue, "%.40q is not the slot of a picture", slot).WithField("slot")
+		}
 		if !FitsSlot(why, slot) {
 			return nil, problem.New(problem.BadValue, "%s is not a valid retake reason for %s", why, slot).WithField("reason")
 		}

@@ -99,6 +99,9 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 		CreatedBy: c.Client, CreatedNs: now.UnixNano(), ExpiresNs: now.Add(TTL).UnixNano(), TtlNs: int64(TTL),
 		Retakes: r.Retakes, Ambiguous: len(known) > 1,
 	}
+	if row.ChipNonce, err = s.newNonce(); err != nil {
+		return nil, err
+	}
 	if err := setMetadata(t, k, row, r.Metadata); err != nil {
 		return nil, err
 	}
@@ -146,5 +149,5 @@ func (s *Service) initialSession(c access.Caller, session string) (*Session, err
 		return nil, err
 	}
 	return &Session{Session: &command.Session{Id: row.Id, Tenant: row.Tenant, Subject: row.Subject, Kind: row.Kind, Batch: row.Batch,
-		State: state.Created, Consent: row.Consent, CreatedNs: row.CreatedNs, ExpiresNs: row.CreatedNs + row.TtlNs}}, nil
+		State: state.Created, Consent: row.Consent, CreatedNs: row.CreatedNs, ExpiresNs: row.CreatedNs + row.TtlNs, ChipNonce: row.ChipNonce}}, nil
 }

@@ -2,6 +2,7 @@ package session
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -15,6 +16,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/cluster/replica"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
@@ -23,18 +25,40 @@ import (
 	"gatehouse/store/state"
 )
 
-// Upload is an incoming picture.
+// Upload is an incoming picture, or a reading of a chip.
 type Upload struct {
 	Session, Slot string
 	Type          string // declared by the client; may be empty
 	Digest        []byte // SHA-256 declared by the client; may be nil
 	Body          io.Reader
+	Chip          *chip.Files // in place of Body, for the chip's slot
 	// Repeated marks a possible retry. If the slot is filled, its picture must be identical.
 	Repeated bool
 }
 
-// Put stores a picture in a slot. The picture is streamed, and is encrypted and on disk before the command
-// that refers to it is proposed.
+// content is an upload that its slot accepts so far.
+type content struct {
+	io.Reader
+	class string // media type
+	most  int64  // size limit in bytes
+}
+
+// openUpload checks what can be known of an upload before it is stored.
+func (s *Service) openUpload(c access.Caller, row *command.Session, up Upload) (*content, error) {
+	if state.LookupSlot(up.Slot).Kind == state.ChipSlot {
+		return s.packChip(c, row, cmp.Or(up.Chip, &chip.Files{}))
+	}
+	head := make([]byte, format.SniffLen)
+	n, err := io.ReadFull(up.Body, head)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, err
+	}
+	class, most, err := s.checkFormat(up.Slot, up.Type, head[:n])
+	return &content{io.MultiReader(bytes.NewReader(head[:n]), up.Body), class, most}, err
+}
+
+// Put stores evidence in a slot. A picture is streamed. The evidence is encrypted and on disk before the
+// command that refers to it is proposed.
 func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *command.Evidence, err error) {
 	row, err := s.store.Session(c.Tenant, up.Session)
 	if err != nil {
@@ -48,22 +72,16 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	if err != nil {
 		return nil, err
 	}
-	head := make([]byte, format.SniffLen)
-	n, err := io.ReadFull(up.Body, head)
-	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return nil, err
-	}
-	class, most, err := s.checkFormat(up.Slot, up.Type, head[:n])
+	in, err := s.openUpload(c, row, up)
 	if err != nil {
 		return nil, err
 	}
 	now := s.store.Now()
-	e := &command.Evidence{Id: id.New(id.Evidence, now, s.store.Rand), Slot: up.Slot, Class: class, AddedNs: now.UnixNano()}
+	e := &command.Evidence{Id: id.New(id.Evidence, now, s.store.Rand), Slot: up.Slot, Class: in.class, AddedNs: now.UnixNano()}
 	sum := sha256.New()
-	body := io.TeeReader(io.MultiReader(bytes.NewReader(head[:n]), up.Body), sum)
-	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), body, most)
+	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), io.TeeReader(in, sum), in.most)
 	if errors.Is(err, blob.ErrTooLarge) {
-		return nil, tooLargeError(up.Slot, most)
+		return nil, tooLargeError(up.Slot, in.most)
 	}
 	if err != nil {
 		return nil, records.BlobProblem(err, up.Slot)
@@ -101,7 +119,7 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	}
 	added := proposal.Event(c, audit.SessionEvidenceAdd, "evidence", e.Id)
 	added.ObjectSha256, added.Subject = stored, row.Subject
-	added.Facts = map[string]string{"session": row.Id, "slot": up.Slot, "media_type": class}
+	added.Facts = map[string]string{"session": row.Id, "slot": up.Slot, "media_type": in.class}
 	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}, nil, added)
 	if err != nil {
 		var p *problem.Problem
@@ -166,8 +184,8 @@ func (s *Service) explainRefusal(c access.Caller, up Upload, err error) error {
 	return err
 }
 
-// findEvidence returns evidence by slot or by ID. An ID also finds a replaced picture.
-func (s *Service) findEvidence(row *command.Session, which string) (*command.Evidence, error) {
+// findEvidence returns evidence by slot or by ID. An ID also finds replaced evidence. It sees only the slots that fit.
+func (s *Service) findEvidence(row *command.Session, which string, fits func(state.Slot) bool) (*command.Evidence, error) {
 	all := row.Evidence
 	if id.Check(id.Evidence, which) == nil {
 		err := s.store.State.View(func(v *state.View) error {
@@ -182,7 +200,9 @@ func (s *Service) findEvidence(row *command.Session, which string) (*command.Evi
 			return nil, err
 		}
 	}
-	i := slices.IndexFunc(all, func(e *command.Evidence) bool { return e.Slot == which || e.Id == which })
+	i := slices.IndexFunc(all, func(e *command.Evidence) bool {
+		return (e.Slot == which || e.Id == which) && fits(state.LookupSlot(e.Slot))
+	})
 	if i < 0 && len(all) == 0 && IsSettled(row.State) {
 		return nil, problem.New(problem.NotFound,
 			"the session's pictures were deleted at the end of their retention period").WithField("slot").WithAdvice("its decision can still be read")
@@ -195,6 +215,11 @@ func (s *Service) findEvidence(row *command.Session, which string) (*command.Evi
 
 // Evidence opens a picture by slot or ID. It records the access in the audit log before it returns.
 func (s *Service) Evidence(ctx context.Context, c access.Caller, session, which string) (*command.Evidence, *replica.Reader, error) {
+	return s.openEvidence(ctx, c, session, which, state.Slot.IsPicture)
+}
+
+func (s *Service) openEvidence(ctx context.Context, c access.Caller, session, which string,
+	fits func(state.Slot) bool) (*command.Evidence, *replica.Reader, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, nil, err
 	}
@@ -205,7 +230,7 @@ func (s *Service) Evidence(ctx context.Context, c access.Caller, session, which 
 	if row.State == state.Erased {
 		return nil, nil, problem.New(problem.SubjectErased, "the person was erased")
 	}
-	e, err := s.findEvidence(row, which)
+	e, err := s.findEvidence(row, which, fits)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -11,8 +11,8 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/analysis"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/picture/format"
-	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
@@ -23,9 +23,10 @@ const storeTimeout = time.Minute
 type File struct {
 	Slot string
 	Data []byte
+	Chip *chip.Files // in place of Data, for the chip's slot
 }
 
-// CheckFile returns an error if Put would refuse the file, or if it cannot be decoded. It stores nothing.
+// CheckFile returns an error if Put would refuse the picture, or if it cannot be decoded. It stores nothing.
 func (s *Service) CheckFile(ctx context.Context, c access.Caller, f File) error {
 	head := f.Data[:min(len(f.Data), format.SniffLen)]
 	if len(head) == 0 {
@@ -47,8 +48,8 @@ func (s *Service) CheckFile(ctx context.Context, c access.Caller, f File) error 
 	return analysis.PictureProblem(err, f.Slot)
 }
 
-// Start creates a session with files that CheckFile has accepted, submits it, and returns its ID. A repeated
-// request continues the session of the first.
+// Start creates a session with files that CheckFile or CheckChip has accepted, submits it, and returns its ID. A
+// repeated request continues the session of the first.
 func (s *Service) Start(ctx context.Context, c access.Caller, r Request, files []File, idem *proposal.Idempotency) (string, error) {
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err == nil && again == nil {
@@ -67,9 +68,7 @@ func (s *Service) Start(ctx context.Context, c access.Caller, r Request, files [
 	if err != nil {
 		return "", err
 	}
-	missing := slices.DeleteFunc(slices.Clone(files), func(f File) bool {
-		return slices.ContainsFunc(row.Evidence, func(e *command.Evidence) bool { return e.Slot == f.Slot })
-	})
+	missing := slices.DeleteFunc(slices.Clone(files), func(f File) bool { return state.EvidenceIn(row, f.Slot) != nil })
 	return made.Id, s.Complete(ctx, c, made.Id, missing)
 }
 
@@ -79,7 +78,7 @@ func (s *Service) Complete(ctx context.Context, c access.Caller, session string,
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
 	for _, f := range files {
-		if _, err := s.Put(ctx, c, Upload{Session: session, Slot: f.Slot, Body: bytes.NewReader(f.Data)}); err != nil {
+		if _, err := s.Put(ctx, c, Upload{Session: session, Slot: f.Slot, Body: bytes.NewReader(f.Data), Chip: f.Chip}); err != nil {
 			return err
 		}
 	}

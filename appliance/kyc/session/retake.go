@@ -49,6 +49,6 @@ func AwaitsRetake(row *command.Session) bool {
 // triesUsedText returns the message for a slot whose tries are used up.
 func triesUsedText(slot string) string {
 	what := map[string]string{state.SlotFront: "pictures of the document's front",
-		state.SlotBack: "pictures of the document's back", state.SlotSelfie: "selfies"}[slot]
+		state.SlotBack: "pictures of the document's back", state.SlotSelfie: "selfies", state.SlotChip: "readings of the chip"}[slot]
 	return fmt.Sprintf("%s %s were sent", map[uint32]string{2: "Two", 3: "Three"}[state.MaxTries(slot)], cmp.Or(what, "pictures for "+slot))
 }

@@ -7,7 +7,9 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"maps"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +38,7 @@ type sessionExport struct {
 	Entered  []records.Identity           `json:"entered_identities,omitempty"` // typed by a reviewer
 	Customer *records.Customer            `json:"monitored_customer,omitempty"` // from a file of the bank
 	Pictures []string                     `json:"pictures,omitempty"`           // paths in the archive
+	Chip     string                       `json:"chip,omitempty"`               // path in the archive
 	evidence map[string]*command.Evidence
 	row      *command.Session
 }
@@ -47,7 +50,7 @@ type consent struct {
 }
 
 // Export returns a function that writes all data held on a person as a ZIP archive of person.json and the
-// pictures. It records the export in the audit log first.
+// evidence. It records the export in the audit log first.
 func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (write func(io.Writer) error, err error) {
 	if id.Check(id.Subject, subject) != nil {
 		return nil, proposal.Refusal(state.NoSubject)
@@ -102,8 +105,8 @@ func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (
 			return err
 		}
 		for _, r := range person.Sessions {
-			for _, name := range r.Pictures {
-				if err := s.exportPicture(ctx, z, name, r); err != nil {
+			for _, name := range slices.Sorted(maps.Keys(r.evidence)) {
+				if err := s.exportEvidence(ctx, z, name, r); err != nil {
 					return err
 				}
 			}
@@ -134,7 +137,11 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	for _, e := range records.SortedEvidence(row.Evidence) {
 		_, kind, _ := strings.Cut(e.Class, "/")
 		name := path.Join(row.Id, e.Slot+"."+cmp.Or(kind, "bin"))
-		r.Pictures = append(r.Pictures, name)
+		if state.LookupSlot(e.Slot).IsPicture() {
+			r.Pictures = append(r.Pictures, name)
+		} else {
+			r.Chip = name
+		}
 		r.evidence[name] = e
 	}
 	history, err := s.store.History(u, tenant, row.Id)
@@ -167,7 +174,7 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	return r, nil
 }
 
-func (s *Service) exportPicture(ctx context.Context, z *zip.Writer, name string, of *sessionExport) error {
+func (s *Service) exportEvidence(ctx context.Context, z *zip.Writer, name string, of *sessionExport) error {
 	from, err := s.store.OpenEvidence(ctx, of.row, of.evidence[name])
 	if err != nil {
 		return err

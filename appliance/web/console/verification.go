@@ -3,11 +3,14 @@ package console
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
+	"strings"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -16,6 +19,7 @@ import (
 const (
 	newVerificationPath  = "/console/sessions/new"
 	newVerificationTitle = "New verification"
+	chipField            = state.SlotChip + "[]" // takes several files
 )
 
 // evidenceSlot is a file that staff can upload.
@@ -55,6 +59,8 @@ func newVerificationPage(u *upload) *ui.NewVerification {
 	for _, s := range evidenceSlots() {
 		p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(), s.slot)))
 	}
+	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
+		Hint: "Choose all files that the reader saved: EF.SOD, DG1, DG2 and any others. Leave out fingerprints and irises (DG3, DG4)."}
 	return p
 }
 
@@ -65,7 +71,7 @@ func (v *requestContext) showNewVerification() error {
 // startVerification checks the whole form before it creates the session.
 func (v *requestContext) startVerification() error {
 	u := v.receiveUpload([]string{"reference", "expected.name", "expected.birth_date", "consent", "consent.text_version", "consent.channel",
-		"consent.when", "consent.given_at"}, slotNames())
+		"consent.when", "consent.given_at"}, append(slotNames(), chipField))
 	defer u.release()
 	started, err := v.startFrom(u)
 	if err != nil {
@@ -78,7 +84,7 @@ func (v *requestContext) startFrom(u *upload) (string, error) {
 	if err := u.err(); err != nil { // the form was not read to its end
 		return "", err
 	}
-	r, files := v.sessionRequest(u), v.checkFiles(u, state.RequiredSlots())
+	r, files := v.sessionRequest(u), append(v.checkFiles(u, state.RequiredSlots()), v.checkChip(u)...)
 	if err := u.err(); err != nil {
 		return "", err
 	}
@@ -140,4 +146,24 @@ func (v *requestContext) checkFiles(u *upload, required []string) (all []session
 		}
 	}
 	return all
+}
+
+// checkChip returns the form's chip data if it has any, and notes in u why they are unusable. It leaves out a recorded
+// response, which cannot answer the nonce of a session that does not exist yet.
+func (v *requestContext) checkChip(u *upload) []session.File {
+	var files *chip.Files
+	for _, key := range slices.Sorted(maps.Keys(u.parts)) {
+		name, chosen := strings.CutPrefix(key, chipField)
+		if !chosen {
+			continue
+		}
+		if files = cmp.Or(files, &chip.Files{}); !strings.EqualFold(name, chip.ResponseFile) {
+			u.blame(chipField, session.ChipProblem(files.Add(name, u.parts[key])))
+		}
+	}
+	if files == nil {
+		return nil
+	}
+	u.blame(chipField, v.Sessions.CheckChip(v.who, files))
+	return []session.File{{Slot: state.SlotChip, Chip: files}}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/session"
 	"gatehouse/store/state"
 )
 
@@ -59,10 +60,10 @@ func (w *bufferedPictures) add(p formPicture) error {
 }
 
 // readSessionPart reads the form up to the "session" part and returns that part. It adds preceding pictures
-// to early.
-func (f *formReader) readSessionPart(early *bufferedPictures) ([]byte, error) {
+// to early, and chip data to chips.
+func (f *formReader) readSessionPart(early *bufferedPictures, chips *chipForm) ([]byte, error) {
 	for {
-		next, err := f.next()
+		next, err := f.nextBesidesChip(chips)
 		if errors.Is(err, io.EOF) {
 			return nil, problem.New(problem.BadValue, "the part session is missing").WithField("session")
 		}
@@ -84,6 +85,26 @@ func (f *formReader) readSessionPart(early *bufferedPictures) ([]byte, error) {
 			return nil, err
 		}
 		if err := early.add(p); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// nextBesidesChip returns the next part of a verification that is not chip data, and adds those that are to chips.
+func (f *formReader) nextBesidesChip(chips *chipForm) (*multipart.Part, error) {
+	for {
+		p, err := f.next()
+		switch {
+		case err != nil:
+			return nil, err
+		case p.FormName() == session.ResponseField:
+			return nil, problem.New(problem.BadValue, "a chip cannot have answered the nonce of a session that did not exist yet").
+				WithField(session.ResponseField).
+				WithAdvice("for active authentication, create the session first and use PUT /v1/sessions/{session}/chip; or leave the response out")
+		case p.FormName() != state.SlotChip:
+			return p, nil
+		}
+		if err := chips.add(p); err != nil {
 			return nil, err
 		}
 	}

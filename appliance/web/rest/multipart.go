@@ -62,7 +62,8 @@ func readFields(r *http.Request, most map[string]int) (map[string][]byte, error)
 
 // ReceiveForm reads a browser's form into memory, within the budget for buffered forms, until the caller calls
 // release. Fields that were left empty are absent. After an error it returns the fields before the faulty one, so
-// that the form can be shown again.
+// that the form can be shown again. A field whose name ends in "[]" takes several files; each is returned under that
+// name followed by its own.
 func (s *Server) ReceiveForm(w http.ResponseWriter, r *http.Request, most map[string]int) (in map[string][]byte, release func(), err error) {
 	body := &budgetedReader{ReadCloser: http.MaxBytesReader(w, r.Body, formMemory()), budget: &s.forms, full: func() error {
 		return problem.New(problem.Overloaded, "too many uploads of large pictures are already running")
@@ -93,8 +94,15 @@ func (f *formReader) fields(most map[string]int) (map[string][]byte, error) {
 		if !known {
 			return all, problem.New(problem.UnknownMember, "unknown part %.80q", name).WithField(strings.ToValidUTF8(name, "?"))
 		}
-		if all[name] != nil {
+		key := name
+		if strings.HasSuffix(name, "[]") {
+			key += p.FileName()
+		}
+		if all[key] != nil {
 			return all, problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
+		}
+		if len(all) >= len(most)+maxChipFiles { // no field takes more files
+			return all, problem.New(problem.Malformed, "the form has too many files").WithField(name)
 		}
 		b, err := io.ReadAll(io.LimitReader(p, int64(limit)+1))
 		if err != nil {
@@ -103,7 +111,7 @@ func (f *formReader) fields(most map[string]int) (map[string][]byte, error) {
 		if len(b) > limit {
 			return all, problem.New(problem.TooLarge, "the part %s is too large", name).WithField(name).WithLimit(fmt.Sprintf("%d bytes", limit))
 		}
-		all[name], f.seen[name] = b, len(b) > 0 || p.FileName() != ""
+		all[key], f.seen[key] = b, len(b) > 0 || p.FileName() != ""
 	}
 }
 

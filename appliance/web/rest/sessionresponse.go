@@ -57,6 +57,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	for _, e := range state.Pictures(x.Evidence) {
 		out.Evidence = append(out.Evidence, evidenceResponse(e))
 	}
+	addChip(&out, x.Session)
 	if again := session.Retakes(x.Session); len(again) > 0 {
 		out.Retakes = &[]api.Retake{}
 		for _, one := range again {

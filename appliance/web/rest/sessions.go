@@ -22,7 +22,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
-	"gatehouse/engine/picture"
+	"gatehouse/cluster/replica"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -204,6 +204,9 @@ func sessionETag(x *session.Session, said responseOptions) (string, error) {
 
 func (s *Server) PutEvidence(w http.ResponseWriter, r *http.Request, id api.SessionID, slot api.SlotName, params api.PutEvidenceParams) {
 	s.handle(w, r, func(c access.Caller) error {
+		if slot == state.SlotChip {
+			return problem.New(problem.BadValue, "chip data is not a picture").WithField("slot").WithAdvice("send it to PUT /v1/sessions/{session}/chip")
+		}
 		if !slot.Valid() {
 			return problem.New(problem.BadValue, "unknown slot %.40q", slot).WithField("slot")
 		}
@@ -217,7 +220,7 @@ func (s *Server) PutEvidence(w http.ResponseWriter, r *http.Request, id api.Sess
 		if err != nil {
 			return err
 		}
-		if most := int64(picture.DefaultLimits().Bytes); r.ContentLength > most {
+		if most := state.LookupSlot(string(slot)).MaxBytes; r.ContentLength > most {
 			return problem.New(problem.TooLarge, "the picture is too large").WithField("Content-Length").WithLimit(strconv.FormatInt(most, 10) + " bytes")
 		}
 		e, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: string(slot), Type: kind, Digest: sum, Body: r.Body})
@@ -237,26 +240,40 @@ func (s *Server) GetEvidence(w http.ResponseWriter, r *http.Request, id api.Sess
 		if err := checkPurpose(params.Purpose); err != nil {
 			return err
 		}
-		which := string(slot)
-		if params.Evidence != nil {
-			if which = *params.Evidence; !strings.HasPrefix(which, "evd_") {
-				return problem.New(problem.BadValue, "evidence must be the id of a picture").WithField("evidence")
-			}
-		}
-		e, picture, err := s.Sessions.Evidence(r.Context(), c, id, which)
+		which, err := selectEvidence(string(slot), params.Evidence)
 		if err != nil {
 			return err
 		}
-		defer picture.Close()
-		w.Header().Set("Content-Type", e.Class)
-		w.Header().Set("Content-Length", strconv.FormatInt(picture.Size(), 10))
-		w.WriteHeader(http.StatusOK)
-		if _, err := io.Copy(w, picture); err != nil {
-			s.Log.Error("the evidence could not be read completely", "request", c.Request, "error", err)
-			panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
+		e, data, err := s.Sessions.Evidence(r.Context(), c, id, which)
+		if err != nil {
+			return err
 		}
+		s.sendEvidence(w, c, e, data)
 		return nil
 	})
+}
+
+// selectEvidence returns the ID that the request names, or else the slot.
+func selectEvidence(slot string, id *string) (string, error) {
+	if id == nil {
+		return slot, nil
+	}
+	if !strings.HasPrefix(*id, "evd_") {
+		return "", problem.New(problem.BadValue, "evidence must be the id of a piece of evidence").WithField("evidence")
+	}
+	return *id, nil
+}
+
+// sendEvidence writes the response and closes data.
+func (s *Server) sendEvidence(w http.ResponseWriter, c access.Caller, e *command.Evidence, data *replica.Reader) {
+	defer data.Close()
+	w.Header().Set("Content-Type", e.Class)
+	w.Header().Set("Content-Length", strconv.FormatInt(data.Size(), 10))
+	w.WriteHeader(http.StatusOK)
+	if _, err := io.Copy(w, data); err != nil {
+		s.Log.Error("the evidence could not be read completely", "request", c.Request, "error", err)
+		panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
+	}
 }
 
 func (s *Server) SubmitSession(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.SubmitSessionParams) {

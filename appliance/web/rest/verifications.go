@@ -20,6 +20,17 @@ import (
 // FormOverhead is the number of bytes allowed for a form's part headers, in addition to the pictures.
 const FormOverhead = 256 << 10
 
+// maxVerificationBytes returns the size of the largest verification form, which has every slot but the frames.
+func maxVerificationBytes() int64 {
+	size := int64(FormOverhead)
+	for _, s := range state.Slots() {
+		if s.Kind != state.FrameSlot {
+			size += s.MaxBytes
+		}
+	}
+	return size
+}
+
 // Verify runs a whole verification in one call. A repeated call resumes where the first one stopped, because
 // each step is one idempotent command.
 func (s *Server) Verify(w http.ResponseWriter, r *http.Request, params api.VerifyParams) {
@@ -32,14 +43,16 @@ func (s *Server) Verify(w http.ResponseWriter, r *http.Request, params api.Verif
 		if err != nil {
 			return err
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, 3*int64(picture.DefaultLimits().Bytes)+FormOverhead)
+		r.Body = http.MaxBytesReader(w, r.Body, maxVerificationBytes())
 		parts, err := newFormReader(r)
 		if err != nil {
 			return err
 		}
 		early := &bufferedPictures{budget: &s.forms}
 		defer early.release()
-		b, err := parts.readSessionPart(early)
+		chips := &chipForm{budget: &s.forms}
+		defer chips.release()
+		b, err := parts.readSessionPart(early, chips)
 		if err != nil {
 			return err
 		}
@@ -47,7 +60,7 @@ func (s *Server) Verify(w http.ResponseWriter, r *http.Request, params api.Verif
 		if err != nil {
 			return err
 		}
-		if err := s.storePictures(r, c, id, repeated, early.pictures, parts); err != nil {
+		if err := s.storeEvidence(r, c, id, repeated, early.pictures, chips, parts); err != nil {
 			return err
 		}
 		if repeated {
@@ -127,8 +140,9 @@ func (s *Server) createFormSession(r *http.Request, c access.Caller, key *api.Id
 	return made.Id, idem != nil, nil
 }
 
-// storePictures stores the buffered pictures, then streams the remaining ones from the form.
-func (s *Server) storePictures(r *http.Request, c access.Caller, id string, repeated bool, early []formPicture, parts *formReader) error {
+// storeEvidence stores the buffered pictures, then streams the remaining ones from the form. It stores the chip data
+// last, because only the end of the form shows that they are complete.
+func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repeated bool, early []formPicture, chips *chipForm, parts *formReader) error {
 	put := func(p formPicture) error {
 		body := &partReader{Reader: p.body}
 		_, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: p.slot, Type: p.kind, Body: body, Repeated: repeated})
@@ -143,7 +157,7 @@ func (s *Server) storePictures(r *http.Request, c access.Caller, id string, repe
 		}
 	}
 	for {
-		next, err := parts.next()
+		next, err := parts.nextBesidesChip(chips)
 		if errors.Is(err, io.EOF) {
 			break
 		}
@@ -166,6 +180,12 @@ func (s *Server) storePictures(r *http.Request, c access.Caller, id string, repe
 			return problem.New(problem.EvidenceMissing, "the part %s is missing", slot).WithField(slot)
 		}
 	}
+	if chips.files != nil {
+		parts.seen[state.SlotChip] = true
+		if _, err := s.Sessions.Put(r.Context(), c, session.Upload{Session: id, Slot: state.SlotChip, Chip: chips.files, Repeated: repeated}); err != nil {
+			return err
+		}
+	}
 	if !repeated {
 		return nil
 	}
@@ -174,7 +194,7 @@ func (s *Server) storePictures(r *http.Request, c access.Caller, id string, repe
 		return err
 	}
 	for _, e := range found.Evidence {
-		if !parts.seen[e.Slot] { // the earlier request had this picture
+		if !parts.seen[e.Slot] { // the earlier request had this evidence
 			return proposal.Refusal(state.KeyReused)
 		}
 	}

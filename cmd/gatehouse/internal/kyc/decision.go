@@ -42,6 +42,12 @@ func describeSession(s *api.Session) string {
 		}
 		cli.WriteField(&w, "evidence", text)
 	}
+	if s.Chip != nil {
+		cli.WriteField(&w, "evidence", describeChip(s.Chip))
+	}
+	if s.ChipNonce != nil {
+		cli.WriteField(&w, "chip nonce", *s.ChipNonce)
+	}
 	if s.Failure != nil {
 		cli.WriteField(&w, "failure", *s.Failure)
 	}

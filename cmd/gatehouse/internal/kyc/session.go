@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -17,11 +18,18 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
+	"gatehouse/store/state"
 )
 
-const slotNames = "document_front, document_back, selfie, liveness_frame_1 … liveness_frame_5"
+// slotNames lists the evidence slots for a message.
+func slotNames() string {
+	frames := state.SlotsOfKind(state.FrameSlot)
+	all := slices.Concat(state.SlotsOfKind(state.PictureSlot), []string{frames[0] + " … " + frames[len(frames)-1]}, state.SlotsOfKind(state.ChipSlot))
+	return strings.Join(all, ", ")
+}
 
 func SessionCommands() []cli.Command {
 	return []cli.Command{
@@ -58,14 +66,18 @@ Example:
 			},
 		},
 		{
-			Name: "session put", Args: "SESSION SLOT FILE", Online: true, Summary: "upload a picture as evidence",
+			Name: "session put", Args: "SESSION SLOT FILE", Online: true, Summary: "upload a picture or chip data as evidence",
 			Manual: `
 Uploads a picture of at most 100 MiB into a slot: document_front, document_back, selfie,
 or liveness_frame_1 to liveness_frame_5. It may be a ` + format.Names() + `.
 Uploading the same picture again does not count as another attempt, unless it was
 submitted and returned for a retake.
 
-Exits with 3 if the picture or the slot is refused. Unless you use --api-version 1, it
+For the slot chip, FILE is a directory with EF.SOD and the data groups of the document's
+chip. Its file ` + chip.ResponseFile + `, if there is one, must be the chip's response to the chip nonce
+that 'session create' printed. A specimen chip answers the nonce by itself.
+
+Exits with 3 if the evidence or the slot is refused. Unless you use --api-version 1, it
 also exits with 3 if a selfie must be retaken.
 
 Example:
@@ -104,6 +116,10 @@ why, and exits with code 3. Send a new picture with 'session put', then run
 'session submit'. The session keeps the other pictures. If only one side of an ID card
 was sent, upload the other side to the slot document_back.
 
+--chip adds the files of the document's chip. A real chip cannot have answered the nonce
+of a new session, so its recorded response is left out and cloning is not excluded; for
+that, use 'session create' and 'session put'. A specimen chip answers the nonce by itself.
+
 ` + local.ExpectedManual + `
 
 With --api-version 1 the command behaves as in release 0.2.0 and never asks for a
@@ -122,6 +138,7 @@ Example:
 				fs.StringVar(&files.Document, "document", "", "`FILE` with a picture of the document's data page or front")
 				fs.StringVar(&files.Back, "document-back", "", "`FILE` with a picture of the document's back")
 				fs.StringVar(&files.Selfie, "selfie", "", "`FILE` with a picture of the person")
+				chipDir := fs.String("chip", "", "`DIR` with EF.SOD and the data groups of the document's chip")
 				wait, until := cli.DefineWait(fs), cli.DefineUntil(fs)
 				return func(ctx context.Context, c *cli.Call, args []string) error {
 					if files.Document == "" || files.Selfie == "" || len(args) > 0 {
@@ -130,7 +147,7 @@ Example:
 					if err := cli.CheckWait(*wait); err != nil {
 						return err
 					}
-					return runSessionVerify(ctx, c, &s, files, *wait, *until)
+					return runSessionVerify(ctx, c, &s, files, *chipDir, *wait, *until)
 				}
 			},
 		},
@@ -236,9 +253,12 @@ func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
 	if err := cli.CheckArgs(args, "SESSION", "SLOT", "FILE"); err != nil {
 		return err
 	}
+	if args[1] == state.SlotChip {
+		return runSessionPutChip(ctx, c, args[0], args[2])
+	}
 	slot := api.Slot(args[1])
 	if !slot.Valid() {
-		return fmt.Errorf("%w: unknown slot %q; use one of %s", cli.ErrUsage, args[1], slotNames)
+		return fmt.Errorf("%w: unknown slot %q; use one of %s", cli.ErrUsage, args[1], slotNames())
 	}
 	p, done, err := openPicture(ctx, args[2])
 	if err != nil {
@@ -260,7 +280,8 @@ func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
 	})
 }
 
-func runSessionVerify(ctx context.Context, c *cli.Call, s *sessionFlags, files local.VerifyFiles, wait time.Duration, until api.WaitUntil) error {
+func runSessionVerify(ctx context.Context, c *cli.Call, s *sessionFlags, files local.VerifyFiles, dir string, wait time.Duration,
+	until api.WaitUntil) error {
 	request, err := s.buildRequest(time.Now())
 	if err != nil {
 		return err
@@ -280,9 +301,23 @@ func runSessionVerify(ctx context.Context, c *cli.Call, s *sessionFlags, files l
 		defer done()
 		*f.to = p
 	}
+	read := &chipDir{}
+	if dir != "" {
+		if read, err = readChipDir(dir); err != nil {
+			return err
+		}
+		v.Chip = read.reading()
+	}
+	if read.specimen == nil && len(read.files.Response) > 0 {
+		fmt.Fprintf(c.Err, "gatehouse: %s is left out, because it cannot answer the nonce of a new session\n", chip.ResponseFile)
+	}
 	var done *api.Session
 	err = cli.CallAndPrint(c, func(n *client.Client) (_ *api.Session, err error) {
-		done, err = n.VerifyUntil(ctx, *s.key, wait, until, v)
+		if read.specimen != nil {
+			done, err = read.verifyInSteps(ctx, n, *s.key, wait, until, v)
+		} else {
+			done, err = n.VerifyUntil(ctx, *s.key, wait, until, v)
+		}
 		return done, err
 	}, describeSession)
 	if err != nil || c.Node.Version1 { // 0.2.0 exits with 0 if a picture is returned

@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 // SessionReadCommands returns the commands that read sessions.
@@ -111,11 +112,11 @@ Example:
 			},
 		},
 		{
-			Name: "session evidence", Args: "SESSION SLOT --purpose WHY --out FILE", Online: true, Summary: "fetch an uploaded picture",
+			Name: "session evidence", Args: "SESSION SLOT --purpose WHY --out FILE", Online: true, Summary: "fetch an uploaded picture or chip data",
 			Manual: `
 Writes the picture to a file that only this user can read (mode 0600). The file is
 written completely or not at all. The access and its purpose are logged before the node
-sends the first byte.
+sends the first byte. The slot chip gives a ZIP archive of the chip's files.
 
 Example:
   gatehouse session evidence ses_06c2t0e6o1qk5f3b2a1s9d8f7g selfie --purpose review --out selfie.jpg`,
@@ -127,8 +128,8 @@ Example:
 					if err := cmp.Or(cli.CheckArgs(args, "SESSION", "SLOT"), cli.CheckPurpose(*purpose)); err != nil {
 						return err
 					}
-					if *out == "" || !api.Slot(args[1]).Valid() {
-						return fmt.Errorf("%w: requires --out FILE and one of the slots %s", cli.ErrUsage, slotNames)
+					if *out == "" || state.LookupSlot(args[1]).Name == "" {
+						return fmt.Errorf("%w: requires --out FILE and one of the slots %s", cli.ErrUsage, slotNames())
 					}
 					return runSessionEvidence(ctx, c, args[0], api.Slot(args[1]), api.Purpose(*purpose), *out, *force)
 				}
@@ -317,7 +318,12 @@ func runSessionEvidence(ctx context.Context, c *cli.Call, session string, slot a
 	}
 	defer file.Discard()
 	return cli.CallAndPrint(c, func(n *client.Client) (*savedPicture, error) {
-		kind, err := n.Evidence(ctx, session, slot, why, file.Temp)
+		var kind string
+		if slot == state.SlotChip {
+			kind, err = n.Chip(ctx, session, why, file.Temp)
+		} else {
+			kind, err = n.Evidence(ctx, session, slot, why, file.Temp)
+		}
 		if err != nil {
 			return nil, err
 		}
