@@ -22,10 +22,13 @@ type Pictures struct {
 	Stranger         []byte // a selfie of somebody else
 }
 
+// passportSeed selects the name and number in the passport that Evidence returns.
+const passportSeed = 7
+
 // Evidence returns a specimen passport and selfies.
 func Evidence(t testing.TB) Pictures {
 	t.Helper()
-	document := specimens.get("passport", func() []byte { return Passport(t, Portrait(t, "samples/obama.jpg"), 7) })
+	document := specimens.get("passport", func() []byte { return Passport(t, Portrait(t, "samples/obama.jpg"), passportSeed) })
 	return Pictures{document, enginetest.Asset(t, "samples/obama2.jpg"), enginetest.Asset(t, "samples/biden.jpg")}
 }
 

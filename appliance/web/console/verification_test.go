@@ -1,8 +1,10 @@
 package console_test
 
 import (
+	"bytes"
 	"encoding/csv"
 	"maps"
+	"mime/multipart"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -235,4 +237,45 @@ func TestUploadAndBlock(t *testing.T) {
 		t.Error("a reason is shown without recent authentication")
 	}
 	p.get(t, "/console/blocklist?reasons=yes").want(t, 403)
+}
+
+// The form takes the files that a reader has saved, all or none.
+func TestUploadWithChip(t *testing.T) {
+	n := shared.Node(t)
+	home, e := n.Tenant(t), appliancetest.Evidence(t)
+	p := employ(t, n, home, "Otto", access.Operator)
+	p.get(t, newVerification).want(t, 200).has(t, `name="chip[]"`, " multiple")
+	send := func(files map[string][]byte) *appliancetest.Body {
+		var b bytes.Buffer
+		w := multipart.NewWriter(&b)
+		add := func(field, name string, data []byte) {
+			part, err := w.CreateFormFile(field, name)
+			if err == nil {
+				_, err = part.Write(data)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		for field, text := range map[string]string{"key": "k", "consent": "given", "consent.text_version": "1", "consent.channel": "paper",
+			"consent.when": "now", "document_front": string(e.Document), "selfie": string(e.Selfie)} {
+			add(field, "", []byte(text))
+		}
+		for name, data := range files {
+			add("chip[]", name+".bin", data)
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+		return &appliancetest.Body{Kind: w.FormDataContentType(), Bytes: b.Bytes()}
+	}
+	files := appliancetest.Chip(t).Data
+	p.upload(t, "POST", newVerification, send(map[string][]byte{"DG1": files["DG1"]})).want(t, 400).has(t, `id="error-chip[]"`)
+	p.get(t, "/console/sessions").want(t, 200).has(t, "No verifications to show")
+	files["AA"] = []byte("the response to another nonce")
+	session := find(t, p.upload(t, "POST", newVerification, send(files)).want(t, 303).header.Get("Location"), `(ses_\w+)`)
+	a := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session+"?wait=30s", nil).Want(t, 200)
+	if a.Text(t, "decision.assurance.document") != "chip" {
+		t.Errorf("%s", a.Body)
+	}
 }

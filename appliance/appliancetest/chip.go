@@ -1,0 +1,81 @@
+package appliancetest
+
+import (
+	"bytes"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/engine/chip"
+	"gatehouse/engine/chip/testissuer"
+	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/specimen"
+)
+
+// Chip returns the files of the chip in the passport that Evidence returns, without a response.
+func Chip(t testing.TB) chip.Files {
+	t.Helper()
+	portrait := specimens.get("chip portrait", func() []byte {
+		var b bytes.Buffer
+		if err := specimen.WriteJPEG(&b, Portrait(t, "samples/obama.jpg").FitWithin(480), 85); err != nil {
+			t.Fatal(err)
+		}
+		return b.Bytes()
+	})
+	lines := specimens.get("chip MRZ", func() []byte {
+		s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: passportSeed, Portrait: Portrait(t, "samples/obama.jpg"), Today: time.Now(),
+			Font: enginetest.Asset(t, "OCRB.otf")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return []byte(strings.Join(s.Lines, "\n"))
+	})
+	files, err := testIssuer(t).Issue(testissuer.Document{MRZ: strings.Fields(string(lines)), Portrait: portrait})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// Answered returns the files with the chip's response to a nonce in hexadecimal.
+func Answered(t testing.TB, files chip.Files, nonce string) chip.Files {
+	t.Helper()
+	challenge, err := hex.DecodeString(nonce)
+	if err == nil {
+		files.Response, err = testIssuer(t).Answer(files, challenge)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+func testIssuer(t testing.TB) *testissuer.Issuer {
+	t.Helper()
+	issuer, err := testissuer.New(testissuer.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return issuer
+}
+
+// ChipParts returns the parts of a form that hold a chip's files.
+func ChipParts(files chip.Files) (all []Part) {
+	for _, name := range slices.Sorted(maps.Keys(files.Data)) {
+		all = append(all, Part{Name: "chip", Bytes: files.Data[name]})
+	}
+	if files.Response != nil {
+		all = append(all, Part{Name: "chip_response", Bytes: files.Response})
+	}
+	return all
+}
+
+// PutChip uploads a chip's files, and any further parts.
+func (c *Client) PutChip(t testing.TB, session string, files chip.Files, more ...Part) *Response {
+	t.Helper()
+	return c.Do(t, "PUT", "/v1/sessions/"+session+"/chip", Form(t, append(ChipParts(files), more...)...))
+}

@@ -1,0 +1,35 @@
+package session
+
+import (
+	"testing"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/engine/chip"
+	"gatehouse/engine/picture"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Until the upgrade is finalised, a session has no nonce and accepts no chip.
+func TestChipBeforeTheUpgrade(t *testing.T) {
+	cluster := kyctest.NewAt(t, 4)
+	s, c := New(Config{Store: cluster.Store}), kyctest.Caller(kyctest.Tenant, "branch", access.Operator)
+	made, err := s.Create(t.Context(), c, Request{Kind: "identity", Consent: &command.Consent{}}, nil)
+	if err != nil || made.ChipNonce != nil {
+		t.Fatalf("%v, %v", made, err)
+	}
+	_, err = s.Put(t.Context(), c, Upload{Session: made.Id, Slot: state.SlotChip, Chip: &chip.Files{}})
+	kyctest.WantProblem(t, err, problem.ClusterState)
+}
+
+// The table of slots cannot import the engine's limits, so this test keeps them in step.
+func TestSlotLimits(t *testing.T) {
+	if got, want := state.LookupSlot(state.SlotFront).MaxBytes, int64(picture.DefaultLimits().Bytes); got != want {
+		t.Errorf("a picture may have %d bytes, but the engine decodes %d", got, want)
+	}
+	if got := state.LookupSlot(state.SlotChip).MaxBytes; got <= chip.MaxSize {
+		t.Errorf("%d bytes do not fit the archive of the largest chip", got)
+	}
+}

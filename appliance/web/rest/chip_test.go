@@ -1,0 +1,160 @@
+package rest_test
+
+import (
+	"archive/zip"
+	"bytes"
+	"io/fs"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/engine/chip"
+)
+
+func openZIP(t *testing.T, b []byte) *zip.Reader {
+	t.Helper()
+	z, err := zip.NewReader(bytes.NewReader(b), int64(len(b)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return z
+}
+
+func nonceOf(t *testing.T, c *appliancetest.Client, session string) string {
+	t.Helper()
+	return c.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "chip_nonce")
+}
+
+func chipVerification(t *testing.T, parts ...appliancetest.Part) *appliancetest.Body {
+	p := appliancetest.Evidence(t)
+	return appliancetest.Form(t, append(parts, appliancetest.Part{Name: "session", Bytes: []byte(appliancetest.Request("with a chip"))},
+		appliancetest.Part{Name: "document_front", Bytes: p.Document}, appliancetest.Part{Name: "selfie", Bytes: p.Selfie})...)
+}
+
+// A chip answers the session's nonce, outlasts a retake, decides the assurance, and is evidence like any other.
+func TestChipExchange(t *testing.T) {
+	home, op := operator(t)
+	staff, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)
+	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
+	id, nonce := made.Text(t, "id"), made.Text(t, "chip_nonce")
+	path := "/v1/sessions/" + id
+	if len(nonce) != 2*chip.NonceSize || nonce != nonceOf(t, op, id) || nonce == nonceOf(t, op, op.Create(t)) {
+		t.Fatalf("the nonce %q is not the session's own", nonce)
+	}
+	files := appliancetest.Answered(t, appliancetest.Chip(t), nonce)
+	evidence := op.PutChip(t, id, files).Want(t, 200).Text(t, "id")
+	if again := op.PutChip(t, id, files).Want(t, 200); again.Text(t, "id") != evidence || again.Number(t, "tries") != 1 {
+		t.Errorf("the same reading counts again: %s", again.Body)
+	}
+	op.Put(t, id, "document_front", p.Document[:len(p.Document)/2]).Want(t, 200)
+	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	if a := op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200); a.Text(t, "state") != "collecting" {
+		t.Fatalf("no retake: %s", a.Body)
+	}
+	op.Put(t, id, "document_front", p.Document).Want(t, 200)
+	a := op.Do(t, "POST", path+"/submit?wait=30s", nil).Want(t, 200)
+	if a.Text(t, "state") != "approved" || a.Text(t, "decision.assurance.document") != "chip" ||
+		a.Text(t, "decision.assurance.cloning_excluded") != "true" || a.Text(t, "chip.id") != evidence {
+		t.Errorf("%s", a.Body)
+	}
+	if old := released(op).Do(t, "GET", path, nil).Want(t, 200); bytes.Contains(old.Body, []byte(`"slot":"chip"`)) {
+		t.Errorf("a released client sees an unknown slot: %s", old.Body)
+	}
+
+	staff.Do(t, "GET", path+"/evidence/chip", nil, purpose).Refused(t, "not-found")
+	staff.Do(t, "GET", path+"/evidence/selfie?evidence="+evidence, nil, purpose).Refused(t, "not-found")
+	kept := staff.Do(t, "GET", path+"/chip", nil, purpose).Want(t, 200).Body
+	if got, err := chip.ReadDir(openZIP(t, kept)); err != nil || !reflect.DeepEqual(got, files) {
+		t.Errorf("other files came back: %v", err)
+	}
+	if counts := appliancetest.Counts(home.Leaves(t)); counts["session.evidence.add"] != 4 || counts["access.evidence"] != 1 {
+		t.Errorf("the log has %v", counts)
+	}
+	subject := "/v1/subjects/" + a.Text(t, "subject")
+	copied := openZIP(t, staff.Do(t, "GET", subject+"/export", nil, purpose).Want(t, 200).Body)
+	if b, err := fs.ReadFile(copied, id+"/chip.zip"); err != nil || !bytes.Equal(b, kept) {
+		t.Errorf("the data copy lacks the chip: %v", err)
+	}
+	if erased := staff.Do(t, "DELETE", subject+"?reason=subject_request", nil).Want(t, 200); erased.Number(t, "evidence_removed") != 3 {
+		t.Errorf("%s", erased.Body)
+	}
+	staff.Do(t, "GET", path+"/chip", nil, purpose).Refused(t, "subject-erased")
+}
+
+// A response that was recorded in one session proves nothing in another.
+func TestChipResponseOfAnotherSession(t *testing.T) {
+	_, op := operator(t)
+	id := op.Filled(t)
+	op.PutChip(t, id, appliancetest.Answered(t, appliancetest.Chip(t), nonceOf(t, op, op.Create(t)))).Want(t, 200)
+	a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+	if a.Text(t, "state") != "review" || a.Text(t, "decision.assurance.cloning_excluded") == "true" {
+		t.Errorf("%s", a.Body)
+	}
+}
+
+func TestChipInOneCall(t *testing.T) {
+	_, op := operator(t)
+	files := appliancetest.Chip(t)
+	verify := func(parts ...appliancetest.Part) *appliancetest.Response {
+		return op.Do(t, "POST", "/v1/verifications?wait=30s", chipVerification(t, parts...), "Idempotency-Key: visit")
+	}
+	verify(appliancetest.ChipParts(appliancetest.Answered(t, files, "0102030405060708"))...).Refused(t, "bad-value")
+	verify(appliancetest.ChipParts(files)[1:]...).Refused(t, "not-a-chip")
+	if all := op.Do(t, "GET", "/v1/sessions", nil).Want(t, 200); bytes.Contains(all.Body, []byte("submitted_at")) {
+		t.Errorf("half a chip was judged: %s", all.Body)
+	}
+	a := verify(appliancetest.ChipParts(files)...).Want(t, 200)
+	if a.Text(t, "decision.assurance.document") != "chip" || a.Text(t, "decision.assurance.cloning_excluded") != "false" {
+		t.Errorf("%s", a.Body)
+	}
+	if again := verify(appliancetest.ChipParts(files)...).Want(t, 200); again.Text(t, "chip.id") != a.Text(t, "chip.id") {
+		t.Errorf("%s", again.Body)
+	}
+	verify().Refused(t, "idempotency-key-reused")
+}
+
+// A refused upload stores nothing and uses no try.
+func TestChipRefusals(t *testing.T) {
+	n, home := tenant(t)
+	op, files := home.Key(t, access.Operator), appliancetest.Chip(t)
+	id := op.Create(t)
+	with := func(name string, data []byte) chip.Files {
+		changed := chip.Files{Data: maps.Clone(files.Data), Response: []byte("a response")}
+		if changed.Data[name] = data; data == nil {
+			delete(changed.Data, name)
+		}
+		return changed
+	}
+	for _, name := range []string{chip.SOD, chip.DG1, chip.DG2, chip.DG15} {
+		whole := files.Data[name]
+		op.PutChip(t, id, with(name, nil)).Refused(t, "not-a-chip")
+		op.PutChip(t, id, with(name, whole[:len(whole)-1])).Refused(t, "not-a-chip")
+	}
+	op.PutChip(t, id, with("picture", appliancetest.Evidence(t).Document)).Refused(t, "not-a-chip")
+	op.PutChip(t, id, with("large", make([]byte, chip.MaxFileSize+1))).Refused(t, "too-large")
+	op.PutChip(t, id, files, appliancetest.Part{Name: "nonce", Bytes: []byte("01020304")}).Refused(t, "unknown-member")
+	op.Put(t, id, "chip", files.Data[chip.SOD]).Refused(t, "bad-value")
+	for _, tag := range []byte{0x63, 0x76} { // DG3 and DG4
+		biometric := slices.Concat([]byte{tag}, files.Data[chip.DG2][1:])
+		if a := op.PutChip(t, id, with("other", biometric)).Refused(t, "not-a-chip"); !strings.Contains(a.Text(t, "detail"), "fingerprints") {
+			t.Errorf("%s", a.Body)
+		}
+		op.PutChip(t, id, files, appliancetest.Part{Name: "chip_response", Bytes: biometric}).Refused(t, "not-a-chip")
+		op.Put(t, id, "selfie", biometric).Refused(t, "not-a-picture")
+		op.Do(t, "POST", "/v1/verifications", chipVerification(t, appliancetest.ChipParts(with("other", biometric))...)).Refused(t, "not-a-chip")
+	}
+	if counts := appliancetest.Counts(home.Leaves(t)); counts["session.evidence.add"] != 0 || counts["session.create"] != 1 {
+		t.Errorf("something was stored: %v", counts)
+	}
+	for _, nonce := range []string{"0000000000000001", "0000000000000002", "0000000000000003"} {
+		op.PutChip(t, id, appliancetest.Answered(t, files, nonce)).Want(t, 200)
+	}
+	op.PutChip(t, id, files).Refused(t, "tries-used-up")
+
+	simulated := n.TestTenant(t, "specimens").Key(t, access.Operator)
+	simulated.PutChip(t, simulated.Create(t), files).Refused(t, "not-a-specimen")
+}

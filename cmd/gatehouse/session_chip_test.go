@@ -1,0 +1,57 @@
+package main_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/engine/chip"
+)
+
+// A specimen chip answers each session's nonce, whatever response its directory holds.
+func TestSessionWithChip(t *testing.T) {
+	s, dir, pictures := serve(t), t.TempDir(), t.TempDir()
+	s.enrol(t, "branch", "operator", "reviewer")
+	files, p := appliancetest.Answered(t, appliancetest.Chip(t), "0102030405060708"), appliancetest.Evidence(t)
+	write := func(dir, name string, b []byte) string {
+		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return filepath.Join(dir, name)
+	}
+	write(dir, chip.ResponseFile, files.Response)
+	for name, b := range files.Data {
+		write(dir, name+".bin", b)
+	}
+	type session struct {
+		ID       string
+		Decision struct {
+			Assurance struct {
+				CloningExcluded bool `json:"cloning_excluded"`
+			}
+		}
+	}
+	verify := slices.Concat([]string{"session", "verify", "--document", write(pictures, "document.jpg", p.Document),
+		"--selfie", write(pictures, "selfie.jpg", p.Selfie), "--chip", dir, "--wait", "30s", "--idempotency-key", "visit",
+		"--consent-given-at", "2025-01-24T09:00:00Z"}, consent)
+	first := does[session](t, s, "branch", verify...)
+	if again := does[session](t, s, "branch", verify...); again.ID != first.ID {
+		t.Errorf("the same key gives %s and %s", first.ID, again.ID)
+	}
+	if !does[session](t, s, "branch", "session", "get", first.ID, "--wait", "30s").Decision.Assurance.CloningExcluded {
+		t.Error("cloning is not excluded")
+	}
+	does[object](t, s, "branch", "session", "evidence", first.ID, "chip", "--purpose", "review", "--out", filepath.Join(pictures, "chip.zip"))
+
+	other := does[session](t, s, "branch", append([]string{"session", "create"}, consent...)...)
+	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 0 || !strings.Contains(o.stdout, "try 1") {
+		t.Errorf("%+v", o)
+	}
+	write(dir, "DG3.bin", slices.Concat([]byte{0x63}, files.Data[chip.DG2][1:]))
+	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 3 || !strings.Contains(o.stderr, "fingerprints") {
+		t.Errorf("%+v", o)
+	}
+}
