@@ -3,6 +3,7 @@ package session
 import (
 	"bytes"
 	"context"
+	"encoding/asn1"
 	"errors"
 	"fmt"
 	"io"
@@ -56,6 +57,9 @@ func (s *Service) CheckChip(c access.Caller, f *chip.Files) error {
 		return problem.New(problem.NotASpecimen, "a test tenant simulates its decisions from pictures and accepts no chip data").WithField(state.SlotChip).
 			WithAdvice("try a specimen chip in a real tenant, on a node that accepts specimens")
 	}
+	if isBiometricGroup(f.Response) {
+		return ChipProblem(chip.ErrBiometric)
+	}
 	if err := f.Check(); err != nil {
 		return ChipProblem(err)
 	}
@@ -64,6 +68,15 @@ func (s *Service) CheckChip(c access.Caller, f *chip.Files) error {
 			WithAdvice("send DG15 too, or leave the response out")
 	}
 	return nil
+}
+
+// isBiometricGroup reports whether a response is DG3 or DG4. The tag alone does not tell, because a signature may begin
+// with any byte.
+func isBiometricGroup(response []byte) bool {
+	const dg3, dg4, templateGroup = 0x63, 0x76, "\x7f\x61"
+	var group asn1.RawValue
+	_, err := asn1.Unmarshal(response, &group)
+	return err == nil && (response[0] == dg3 || response[0] == dg4) && bytes.HasPrefix(group.Bytes, []byte(templateGroup))
 }
 
 // packChip checks the chip data for a session, and returns them as they are stored.

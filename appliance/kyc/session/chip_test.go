@@ -15,7 +15,7 @@ import (
 // Until the upgrade is finalised, a session has no nonce and accepts no chip.
 func TestChipBeforeTheUpgrade(t *testing.T) {
 	cluster := kyctest.NewAt(t, 4)
-	s, c := New(Config{Store: cluster.Store}), kyctest.Caller(kyctest.Tenant, "branch", access.Operator)
+	s, c := New(Config{Store: cluster.Store}), kyctest.Caller(kyctest.Bank, "branch", access.Operator)
 	made, err := s.Create(t.Context(), c, Request{Kind: "identity", Consent: &command.Consent{}}, nil)
 	if err != nil || made.ChipNonce != nil {
 		t.Fatalf("%v, %v", made, err)

@@ -60,7 +60,7 @@ func newVerificationPage(u *upload) *ui.NewVerification {
 		p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(), s.slot)))
 	}
 	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
-		Hint: "Choose all files that the reader saved: EF.SOD, DG1, DG2 and any others. Leave out fingerprints and irises (DG3, DG4)."}
+		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
 	return p
 }
 
@@ -149,7 +149,8 @@ func (v *requestContext) checkFiles(u *upload, required []string) (all []session
 }
 
 // checkChip returns the form's chip data if it has any, and notes in u why they are unusable. It leaves out a recorded
-// response, which cannot answer the nonce of a session that does not exist yet.
+// response, which cannot answer the nonce of a session that does not exist yet, and the empty files that readers leave
+// for data groups that the chip refused them.
 func (v *requestContext) checkChip(u *upload) []session.File {
 	var files *chip.Files
 	for _, key := range slices.Sorted(maps.Keys(u.parts)) {
@@ -157,7 +158,7 @@ func (v *requestContext) checkChip(u *upload) []session.File {
 		if !chosen {
 			continue
 		}
-		if files = cmp.Or(files, &chip.Files{}); !strings.EqualFold(name, chip.ResponseFile) {
+		if files = cmp.Or(files, &chip.Files{}); len(u.parts[key]) > 0 && !strings.EqualFold(name, chip.ResponseFile) {
 			u.blame(chipField, session.ChipProblem(files.Add(name, u.parts[key])))
 		}
 	}
