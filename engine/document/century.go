@@ -13,6 +13,9 @@ func (d *Document) resolveDates(lines []printedLine) {
 	f := &d.MRZ.Fields
 	if f.Birth.Uncertain {
 		f.Birth = d.resolveBirth(lines)
+		if d.MRZ.Format == mrz.FRID { // The validity depends on the holder's age.
+			f.DeriveFrenchExpiry(d.today)
+		}
 	}
 	if f.Expiry.Uncertain || f.Expiry.Absent {
 		f.Expiry = d.resolveExpiry(f.Expiry, lines)

@@ -27,6 +27,12 @@ func typeOf(f mrz.Format, code string) string {
 	switch {
 	case f == mrz.MRVA || f == mrz.MRVB:
 		return Visa
+	case code == "DL":
+		return DrivingLicence
+	case strings.HasPrefix(code, "R"):
+		return ResidencePermit
+	case code != "" && !strings.ContainsAny(code[:1], "ACIP"): // The issuer's own code says nothing.
+		return Unknown
 	case f == mrz.TD3, strings.HasPrefix(code, "P"), code == "IP": // IP: passport card
 		return Passport
 	case code == "AC":

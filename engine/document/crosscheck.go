@@ -107,11 +107,17 @@ func (f *fieldMatch) addMismatch(l *printedLine, inPlace, slight bool) {
 	}
 }
 
+// isComparable reports whether the MRZ has a value that the print should repeat. A derived expiry is not one:
+// an extended card still shows its first expiry.
+func (d *Document) isComparable(field string) bool {
+	return d.Fields[field].Value != "" && !(field == fieldExpiry && d.MRZ != nil && d.MRZ.Fields.Expiry.Derived)
+}
+
 // findField searches the printed text for a field's value.
 func (d *Document) findField(field string, lines []printedLine) fieldMatch {
 	value := d.Fields[field].Value
 	switch {
-	case value == "":
+	case !d.isComparable(field):
 		return fieldMatch{}
 	case field == fieldBirth || field == fieldExpiry:
 		return d.findDate(field, lines)
@@ -125,7 +131,7 @@ func (d *Document) findField(field string, lines []printedLine) fieldMatch {
 func (d *Document) checkField(field string, lines []printedLine) fieldMatch {
 	f := d.findField(field, lines)
 	switch {
-	case d.Fields[field].Value == "":
+	case !d.isComparable(field):
 	case field == fieldBirth || field == fieldExpiry:
 		d.findDateMismatch(&f, field, lines)
 	case field == fieldNumber:
@@ -168,10 +174,10 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 	d.Conflicts, d.Print = []Conflict{}, &PrintCheckResult{Legible: !poor, Issued: d.findIssueDate(lines)}
 	excused := 0
 	for _, name := range printedFields {
-		field, ok := d.Fields[name]
-		if !ok {
+		if !d.isComparable(name) {
 			continue
 		}
+		field := d.Fields[name]
 		f := d.checkField(name, lines)
 		if f.agreement == Conflicts && f.slight && poor {
 			f.agreement, f.visual = "", ""
@@ -216,9 +222,9 @@ func (d *Document) isTrusted() bool {
 }
 
 // isConfirmable reports whether the printed text can make the MRZ trusted. It cannot if the MRZ is invalid,
-// partly hidden, corrected by check digits, or has an unknown country code.
+// partly hidden, corrected by check digits, or has an unknown country code or an irregular character.
 func (d *Document) isConfirmable() bool {
-	return d.MRZ.Valid && len(d.MRZ.Hidden) == 0 && !d.MRZ.MayBeCutOff() && d.MRZ.Listed && d.MRZ.CheckDigitRepairs() == 0
+	return d.MRZ.Valid && len(d.MRZ.Hidden) == 0 && !d.MRZ.MayBeCutOff() && d.MRZ.Listed && !d.MRZ.Irregular && d.MRZ.CheckDigitRepairs() == 0
 }
 
 // isConfirmed reports whether the printed text confirms the names and the number. Check digits are not enough

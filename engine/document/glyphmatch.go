@@ -25,6 +25,8 @@ const (
 	// natsPerCorrelation converts a difference in correlation to nats. The true character leads by 0.05 or
 	// more; wrong readings trailed by 0.1.
 	natsPerCorrelation = 60
+	// cleanGap is how far below the median a character may be to count as clean, which a damaged one is not.
+	cleanGap = 0.05
 )
 
 // searchOffsets are the offsets, in pitches, at which a character is searched around its cell. If nothing
@@ -67,7 +69,7 @@ func (s *strip) matchGlyphs(g grid, grammar []mrz.Set, t *typeface) (out glyphSc
 	out.median = slices.Sorted(slices.Values(best))[g.n/2]
 	for k := range g.n {
 		if out.isUsable() && best[k] < out.median-minOutlierGap {
-			s.correlateCell(&out, k, at[k], wideSearchOffsets, grammar[k], t)
+			s.searchCell(&out, k, at[k], grammar[k], t)
 		}
 		v, i := out.bestChar(k, grammar[k])
 		best[k], line[k] = v, mrz.Alphabet[i]
@@ -77,6 +79,21 @@ func (s *strip) matchGlyphs(g grid, grammar []mrz.Set, t *typeface) (out glyphSc
 	spread := out.median - there[len(there)/10]
 	out.minVisible = out.median - min(max(outlierFactor*spread, minOutlierGap), maxOutlierGap)
 	return out, string(line)
+}
+
+// searchCell looks further for a character that does not match near its cell. A character may lie between the
+// wide offsets, so the search goes on in small steps. Their result counts only if it shows a clean character:
+// enough tries would improve the match of a damaged one too.
+func (s *strip) searchCell(out *glyphScores, k int, drift [2]float64, set mrz.Set, t *typeface) {
+	const steps = 4
+	best, at := s.correlateCell(out, k, drift, wideSearchOffsets, set, t)
+	coarse := out.correlations[k]
+	for range steps {
+		best, at = s.correlateCell(out, k, at, searchOffsets, set, t)
+	}
+	if best < out.median-cleanGap {
+		out.correlations[k] = coarse
+	}
 }
 
 // correlateCell records the correlation of cell k with each glyph, at drift plus each offset in nudges. It
@@ -190,32 +207,65 @@ func (s *strip) matchOnNeighbourGrid(of, own grid, grammar []mrz.Set, t *typefac
 }
 
 // mergeReading combines the recogniser's output with the glyph scores. A shifted line uses the glyph scores
-// only. A cell that matches no character becomes Unread.
-func (l *matchedLine) mergeReading(d decodedLine, grammar []mrz.Set) decodedLine {
+// only. A cell that matches no character becomes Unread. line is the index of the line in format f.
+func (l *matchedLine) mergeReading(d decodedLine, f mrz.Format, line int) decodedLine {
+	grammar := f.Grammar(line)
 	out := decodedLine{score: d.score, at: d.at, alternatives: make([]mrz.Probabilities, len(grammar))}
 	text := make([]byte, len(grammar))
+	l = l.withZerosShared(grammar)
 	for k, like := range l.correlations {
 		text[k] = mrz.Unread
-		top, _ := l.bestChar(k, grammar[k])
-		if !l.isUsable() || top < l.minVisible {
-			continue
-		}
-		// If the grammar allows only one letter, check that no other glyph matches much better.
-		if free, _ := l.bestChar(k, ^mrz.Set(0)); bits.OnesCount64(uint64(grammar[k])) == 1 && free-top > minOutlierGap {
-			continue
-		}
 		var read *mrz.Probabilities
 		if !l.shifted {
 			read = &d.alternatives[k]
 		}
+		set := l.charactersAt(k, grammar[k], f.Tolerated(line, k), read)
+		top, _ := l.bestChar(k, set)
+		if !l.isUsable() || top < l.minVisible {
+			continue
+		}
+		// If the grammar allows only one letter, check that no other glyph matches much better.
+		if free, _ := l.bestChar(k, ^mrz.Set(0)); bits.OnesCount64(uint64(set)) == 1 && free-top > minOutlierGap {
+			continue
+		}
 		// The recogniser may be confident about a character that is not there.
-		joint, best := combineScores(like, top, read, grammar[k])
+		joint, best := combineScores(like, top, read, set)
 		if float64(like[best]) >= l.minVisible {
 			text[k], out.alternatives[k] = mrz.Alphabet[best], joint
 		}
 	}
 	out.text = string(text)
 	return out
+}
+
+// withZerosShared returns a copy of l in which 0 and O match equally well wherever the grammar expects only one
+// of them. They differ in little but height, which varies between printers.
+func (l *matchedLine) withZerosShared(grammar []mrz.Set) *matchedLine {
+	zero, letter := mrz.Index('0'), mrz.Index('O')
+	out := *l
+	out.correlations = slices.Clone(l.correlations)
+	for k := range out.correlations {
+		if like := &out.correlations[k]; grammar[k].Has(zero) != grammar[k].Has(letter) {
+			like[zero] = max(like[zero], like[letter])
+			like[letter] = like[zero]
+		}
+	}
+	return &out
+}
+
+// charactersAt returns the characters that cell k may hold: those that the grammar expects, or else the one
+// tolerated character that is clearly printed there. read is the recogniser's opinion, if any.
+func (l *matchedLine) charactersAt(k int, expected, tolerated mrz.Set, read *mrz.Probabilities) mrz.Set {
+	top, likeliest := l.bestChar(k, expected)
+	free, other := l.bestChar(k, tolerated)
+	visible := top >= l.minVisible
+	switch {
+	case free <= top, free < l.minVisible, visible && confusionWeights[other][likeliest] > 0:
+		return expected
+	case read != nil && read[other] >= mrz.MinUnexpected, !visible && free >= l.median-cleanGap:
+		return 1 << other
+	}
+	return expected
 }
 
 // verifyGlyphs rereads an MRZ character by character. If no line fits a grid, the reading is kept but not
@@ -226,32 +276,41 @@ func (c *candidate) verifyGlyphs(p *picture.Picture) *candidate {
 		c.glyphsChecked, c.Trusted = true, false
 		return c
 	}
-	// With some characters hidden, an MRZ may have been mistaken for another format of the same size.
+	// With some characters hidden, an MRZ may have been mistaken for another format of the same size. A
+	// national format is the more specific one, so it wins a tie.
 	best := c.readAsFormat(c.Format, lines)
 	for _, f := range mrz.Formats() {
 		if f == c.Format || f.Lines() != c.Format.Lines() || f.Length() != c.Format.Length() {
 			continue
 		}
-		if other := c.readAsFormat(f, lines); len(other.Hidden) < len(best.Hidden) {
+		if other := c.readAsFormat(f, lines); other.misfits() < best.misfits() || other.misfits() == best.misfits() && f.Country() != "" && other.Valid {
 			best = other
 		}
 	}
 	return best
 }
 
+// misfits counts the characters that are hidden or that the grammar does not expect.
+func (c *candidate) misfits() int { return len(c.Hidden) + c.Unexpected }
+
 // readAsFormat reads the lines in format f, character by character.
 func (c *candidate) readAsFormat(f mrz.Format, lines []matchedLine) *candidate {
 	read := make([]decodedLine, len(lines))
 	var hidden []mrz.HiddenChar
+	refund := 0.0 // what the first grammar lost, in nats, by forcing other characters on the recogniser
 	for i := range lines {
-		read[i] = lines[i].mergeReading(c.read[i], f.Grammar(i))
+		read[i] = lines[i].mergeReading(c.read[i], f, i)
 		for k := range read[i].text {
-			if read[i].text[k] == mrz.Unread {
+			switch seen := mrz.Index(read[i].text[k]); {
+			case seen < 0:
 				hidden = append(hidden, mrz.HiddenChar{Line: i, Pos: k, By: lines[i].occlusion(k)})
+			case !c.Format.Grammar(i)[k].Has(seen):
+				p := &c.read[i].alternatives[k]
+				refund += max(0, math.Log(float64(max(p[seen], probabilityFloor)/max(p[mrz.Index(c.read[i].text[k])], probabilityFloor))))
 			}
 		}
 	}
-	next := newCandidate(f, read, c.Score, hidden)
+	next := newCandidate(f, read, c.Score+refund/float64(f.Lines()*f.Length()), hidden)
 	next.lines, next.flipped, next.glyphsChecked, next.gridFound = c.lines, c.flipped, true, true
 	return next
 }

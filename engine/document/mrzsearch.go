@@ -68,6 +68,21 @@ func combineCandidates(a, b *candidate) *candidate {
 	return c
 }
 
+// hasMarksOfMRZ reports whether c has two of the three things that ordinary text has only by chance: adjacent
+// fillers that were seen and not merely supplied by the grammar, a country code, and two check digits that
+// pass without a repair.
+func (c *candidate) hasMarksOfMRZ() bool {
+	const seen = 0.3
+	filler, fillers := mrz.Index('<'), false
+	for _, l := range c.read {
+		for k := 1; k < len(l.text); k++ {
+			fillers = fillers || l.text[k-1:k+1] == "<<" && min(l.alternatives[k-1][filler], l.alternatives[k][filler]) >= seen
+		}
+	}
+	country, checks := c.Plausible > 0, c.IntactChecks() >= 2
+	return fillers && (country || checks) || country && checks
+}
+
 // readingDirection returns the unit vector along which the MRZ is read.
 func (c *candidate) readingDirection() vec {
 	if c.flipped {
@@ -303,10 +318,16 @@ func (s *mrzSearch) readStack(ctx context.Context, lines []box, c crop) (*candid
 // decodeAs decodes consecutive lines as format f, or returns nil if they do not fit it.
 func decodeAs(f mrz.Format, es []emission) *candidate {
 	n := f.Length()
+	named := f != mrz.RUIP // Decoding is too slow to try this format on every passport.
 	for _, e := range es {
-		if text, _ := e.decodeGreedy(); !isNearLength(text, n) {
+		text, _ := e.decodeGreedy()
+		if !isNearLength(text, n) {
 			return nil
 		}
+		named = named || strings.Contains(text, f.Country())
+	}
+	if !named {
+		return nil
 	}
 	read := make([]decodedLine, len(es))
 	score := 0.0

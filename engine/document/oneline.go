@@ -56,7 +56,7 @@ func (r *Reader) ReadLine(ctx context.Context, p *picture.Picture) (line Line, o
 	}
 	grammar := line.Format.Grammar(line.Line)
 	if seen, clear := matchLines(p, []box{whole}, whole.u, []decodedLine{read}, [][]mrz.Set{grammar}); clear {
-		read = seen[0].mergeReading(read, grammar)
+		read = seen[0].mergeReading(read, line.Format, line.Line)
 	}
 	line.Text, line.Repairs = mrz.CorrectLine(line.Format, line.Line, read.text, read.alternatives)
 	return line, true, nil

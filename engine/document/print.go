@@ -187,7 +187,7 @@ func (c *printCheck) isResolved() bool {
 		return false
 	}
 	for _, name := range printedFields {
-		if _, ok := c.d.Fields[name]; ok && !c.d.findField(name, lines).agreement.Agrees() {
+		if c.d.isComparable(name) && !c.d.findField(name, lines).agreement.Agrees() {
 			return false
 		}
 	}

@@ -223,6 +223,9 @@ const nameGap = 4.5
 // findNameMismatch looks for a different name under the field's caption or, if the MRZ's name was not found,
 // for one that is next to the other name or almost the same.
 func (d *Document) findNameMismatch(f *fieldMatch, field string, lines []printedLine) {
+	if d.MRZ.Format == mrz.RUIP { // The names are printed only in Cyrillic, which is misread as Latin letters.
+		return
+	}
 	value := strings.ReplaceAll(d.Fields[field].Value, " ", "")
 	found := f.agreement.Agrees()
 	names := slices.Concat(d.findField(fieldSurname, lines).lines, d.findField(fieldGiven, lines).lines)

@@ -192,8 +192,11 @@ func (r *Reader) readMRZ(ctx context.Context, p *picture.Picture, today time.Tim
 // isPlausible reports whether c is a real MRZ, rather than ordinary text forced into a grammar or an MRZ with
 // a whole line hidden.
 func (c *candidate) isPlausible() bool {
+	if !c.hasMarksOfMRZ() {
+		return false
+	}
 	if len(c.Hidden) > 0 {
-		return 2*len(c.Hidden) < c.Format.Lines()*c.Format.Length() && (c.Plausible > 0 || c.ValidFraction() >= 0.5)
+		return 2*c.misfits() < c.Format.Lines()*c.Format.Length() && (c.Plausible > 0 || c.ValidFraction() >= 0.5)
 	}
 	return c.Valid || c.ValidFraction() >= 0.5 && c.Score > -0.5 || c.Score > agreeScore && c.ValidFraction() > 0
 }

@@ -42,6 +42,9 @@ func (r *Reader) readWithoutMRZ(ctx context.Context, sides []*side, o Options) (
 		if err := r.readCard(ctx, s, o.Layouts); err != nil {
 			return 0, err
 		}
+		if err := r.readLicenceLine(ctx, s); err != nil {
+			return 0, err
+		}
 		if s.printRank() > sides[best].printRank() {
 			best = i
 		}

@@ -40,8 +40,7 @@ func matchesFormat(f Format, lines []string) bool {
 		}
 	}
 	for i, set := range f.Grammar(0) {
-		theSame := set&(set-1) == 0 // only one character is allowed
-		if c := lines[0][i]; (i == 0 || theSame) && c != Unread && !set.Has(Index(c)) {
+		if c := lines[0][i]; (i == 0 || set.isSingle()) && c != Unread && !f.Tolerated(0, i).Has(Index(c)) {
 			return false
 		}
 	}
@@ -67,8 +66,8 @@ func (l *layout) checkPasses(f Format, c checkRule, lines []string) bool {
 	switch {
 	case digit == Unread || hasUnread(text):
 		return false
-	case c.name == CheckOptional && digit == '<':
-		// Doc 9303-4, 4.2.2: an empty field may have a filler for a digit.
+	case (c.name == CheckOptional || c.name == CheckExpiry) && digit == '<':
+		// Doc 9303-4, 4.2.2: an empty optional field may have a filler for a digit. Documents without an expiry do the same.
 		return strings.Trim(text, "<") == ""
 	case c.name == CheckNumber && digit == '<' && (f == TD1 || f == TD2):
 		number, ok := l.longNumber(lines)

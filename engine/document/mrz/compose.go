@@ -12,6 +12,9 @@ func Compose(f Format, in Fields) ([]string, error) {
 	if !f.IsKnown() {
 		return nil, fmt.Errorf("%w: unknown format %q", ErrFormat, f)
 	}
+	if f == RUIP || f == IDL {
+		return nil, fmt.Errorf("a name in Latin letters %w of format %s", ErrField, f)
+	}
 	l := layouts[f]
 	grid := make([][]byte, f.Lines())
 	for i := range grid {

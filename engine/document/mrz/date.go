@@ -17,6 +17,8 @@ type Date struct {
 	Unlimited bool `json:"unlimited,omitempty"`
 	// Absent is true if the MRZ has no expiry date.
 	Absent bool `json:"absent,omitempty"`
+	// Derived is true if the MRZ has no expiry date, and ISO is the month that follows from the month of issue.
+	Derived bool `json:"derived,omitempty"`
 	// Uncertain is true if a birth date may be a century before ISO, or if an expiry without ISO may mean
 	// either 1999 or never. The printed text resolves this.
 	Uncertain bool `json:"uncertain,omitempty"`
@@ -35,12 +37,18 @@ func (d Date) String() string {
 	return d.ISO
 }
 
+// zeroDate stands for no date at all, not for an unknown day of the year 2000.
+const zeroDate = "000000"
+
 // maxAge is the greatest verified human age (Jeanne Calment, 1875 to 1997).
 const maxAge = 122
 
 // birthDate chooses the latest century that is not in the future. The date is Uncertain if someone born a
 // century earlier could still be alive.
 func birthDate(raw string, today time.Time) Date {
+	if raw == zeroDate {
+		return Date{Raw: raw, Possible: true}
+	}
 	d := resolveCentury(raw, today, func(_ int, earliest time.Time) bool { return !earliest.After(today) })
 	if earlier, ok := d.CenturyBefore(); ok && earlier.AddDate(maxAge+1, 0, 0).After(today) {
 		d.Uncertain = true
@@ -78,9 +86,9 @@ var noExpiryByIssuer = map[string]string{"ESP": "990101", "ITA": "990101"}
 // expiryDate resolves an expiry date to within 50 years of today. Doc 9303 gives no rule; passports are valid
 // for at most ten years, and are presented for decades afterwards. A passport always expires.
 func expiryDate(f Format, issuer, raw string, today time.Time) Date {
-	card := f != TD3 && f != MRVA && f != MRVB
+	card := f != TD3 && f != RUIP && f != MRVA && f != MRVB
 	switch {
-	case strings.Trim(raw, "<") == "":
+	case strings.Trim(raw, "<") == "", raw == zeroDate:
 		return Date{Raw: raw, Possible: true, Absent: true}
 	case card && raw == noExpiryByIssuer[issuer]:
 		return Date{Raw: raw, ISO: "9999-" + raw[2:4] + "-" + raw[4:6], Possible: true, Unlimited: true}

@@ -1,4 +1,4 @@
-// Package mrz implements the machine-readable zones (MRZ) of ICAO Doc 9303 and of the French identity card:
+// Package mrz implements the machine-readable zones (MRZ) of ICAO Doc 9303 and their national variants:
 // formats, check digits, fields, and the correction of OCR errors by check digits.
 //
 // It works on text only. It must never silently change a character that no check digit covers, and never
@@ -32,6 +32,8 @@ type Set uint64
 // Has reports whether the character with this index is in the set.
 func (s Set) Has(index int) bool { return s>>index&1 == 1 }
 
+func (s Set) isSingle() bool { return s&(s-1) == 0 }
+
 func setOf(chars string) Set {
 	var s Set
 	for i := range len(chars) {
@@ -52,7 +54,7 @@ const (
 // Format is a kind of machine-readable zone.
 type Format string
 
-// The formats of Doc 9303 parts 4 to 7, and one older format.
+// The formats of Doc 9303 parts 4 to 7, two national formats, and that of driving licences.
 const (
 	TD1  Format = "TD1"   // card, 3×30
 	TD2  Format = "TD2"   // card, 2×36
@@ -60,10 +62,13 @@ const (
 	MRVA Format = "MRV-A" // visa, 2×44
 	MRVB Format = "MRV-B" // visa, 2×36
 	FRID Format = "FR-ID" // French identity card issued until 2021, 2×36
+	RUIP Format = "RU-IP" // Russian internal passport, 2×44
+	IDL  Format = "IDL"   // driving licence of ISO 18013-3, 1×30
 )
 
-// Formats returns all formats. FRID precedes TD2, because it has the same size and document code.
-func Formats() []Format { return []Format{TD3, MRVA, FRID, TD2, MRVB, TD1} }
+// Formats returns all formats that name the holder, which IDL does not.
+// A national format precedes the standard one with the same size and document code.
+func Formats() []Format { return []Format{RUIP, TD3, MRVA, FRID, TD2, MRVB, TD1} }
 
 // Lines returns the number of lines.
 func (f Format) Lines() int { return len(layouts[f].grammar) }
@@ -79,6 +84,9 @@ func (f Format) Grammars() [][]Set { return layouts[f].grammar }
 
 // IsKnown reports whether f is a supported format.
 func (f Format) IsKnown() bool { _, ok := layouts[f]; return ok }
+
+// Country returns the only issuer of a national format, or "" for a format of Doc 9303.
+func (f Format) Country() string { return layouts[f].country }
 
 // span is characters [from,to) of a line.
 type span struct{ line, from, to int }
@@ -107,10 +115,11 @@ func (c checkRule) text(lines []string) string {
 type layout struct {
 	grammar                  [][]Set
 	checks                   []checkRule
+	country                  string // national formats only
 	code, issuer, names      span
 	given                    span // FRID only; other formats have all names in names
 	number, nationality      span
-	issued                   span // FRID only: year and month, the number's first digits
+	issued                   span // national formats only: year and month
 	birth, sex, expiry       span // FRID has no expiry
 	optional, secondOptional span // secondOptional: TD1 only
 }
@@ -151,7 +160,7 @@ var codeSecond = letters &^ setOf("OQ")
 func secondLineGrammar(numberCheck Set, rest ...[]Set) []Set {
 	head := concatSets(repeatSet(nonFiller, 1), repeatSet(anyChar, 8), repeatSet(numberCheck, 1), repeatSet(letters, 3),
 		repeatSet(datePos, 6), repeatSet(digits, 1),
-		repeatSet(sexSet, 1), repeatSet(datePos, 6), repeatSet(digits, 1))
+		repeatSet(sexSet, 1), repeatSet(datePos, 7))
 	return concatSets(append([][]Set{head}, rest...)...)
 }
 
@@ -175,6 +184,13 @@ func twoLineLayout(grammar [][]Set, optionalEnd int, extra ...checkRule) *layout
 	}
 }
 
+func passportLayout(grammar ...[]Set) *layout {
+	return twoLineLayout(grammar, 42,
+		checkRule{CheckOptional, []span{{1, 28, 42}}, position{1, 42}},
+		checkRule{CheckComposite, []span{{1, 0, 10}, {1, 13, 20}, {1, 21, 43}}, position{1, 43}},
+	)
+}
+
 // literalGrammar returns a grammar that allows only text.
 func literalGrammar(text string) []Set {
 	r := make([]Set, len(text))
@@ -188,13 +204,12 @@ func literalGrammar(text string) []Set {
 // describes FRID: its order and its last check digit, over both lines, are those of
 // the specimen that the French ministry of the interior published.
 var layouts = map[Format]*layout{
-	TD3: twoLineLayout([][]Set{
+	TD3: passportLayout(
 		firstLineGrammar(setOf("P"), letters, 44),
 		secondLineGrammar(digits, repeatSet(anyChar, 14), repeatSet(digits|filler, 1), repeatSet(digits, 1)),
-	}, 42,
-		checkRule{CheckOptional, []span{{1, 28, 42}}, position{1, 42}},
-		checkRule{CheckComposite, []span{{1, 0, 10}, {1, 13, 20}, {1, 21, 43}}, position{1, 43}},
 	),
+	RUIP: russianLayout(),
+	IDL:  licenceLayout(),
 	MRVA: twoLineLayout([][]Set{firstLineGrammar(setOf("V"), letters, 44), secondLineGrammar(digits, repeatSet(anyChar, 16))}, 44),
 	TD2: twoLineLayout([][]Set{
 		firstLineGrammar(setOf("ACIP"), codeSecond, 36),
@@ -207,8 +222,8 @@ var layouts = map[Format]*layout{
 		grammar: [][]Set{
 			concatSets(repeatSet(setOf("ACI"), 1), repeatSet(codeSecond|setOf("12"), 1), repeatSet(letters, 3), repeatSet(nonFiller, 1), repeatSet(anyChar, 8),
 				repeatSet(digits|filler, 1), repeatSet(anyChar, 15)),
-			concatSets(repeatSet(datePos, 6), repeatSet(digits, 1), repeatSet(sexSet, 1), repeatSet(datePos, 6),
-				repeatSet(digits, 1), repeatSet(letters, 3), repeatSet(anyChar, 11), repeatSet(digits, 1)),
+			concatSets(repeatSet(datePos, 6), repeatSet(digits, 1), repeatSet(sexSet, 1), repeatSet(datePos, 7),
+				repeatSet(letters, 3), repeatSet(anyChar, 11), repeatSet(digits, 1)),
 			repeatSet(letters, 30),
 		},
 		checks: []checkRule{
@@ -223,6 +238,7 @@ var layouts = map[Format]*layout{
 		optional: span{0, 15, 30}, secondOptional: span{1, 18, 29},
 	},
 	FRID: {
+		country: "FRA",
 		grammar: [][]Set{
 			concatSets(literalGrammar("IDFRA"), repeatSet(letters, 25), repeatSet(anyChar, 6)),
 			// Year, month, department (2A and 2B are Corsica's) and office, then a serial number.

@@ -53,13 +53,15 @@ var mrzSamples = []struct {
 			Nationality: "XXX", Birth: date("400907", "1940-09-07"), Sex: "F", Expiry: date("961210", "1996-12-10")}},
 	{"French specimen", mrz.FRID, "IDFRABERTHIER<<<<<<<<<<<<<<<<<<<<<<<\n8806923102858CORINNE<<<<<<<6512068F6",
 		mrz.Fields{DocumentCode: "ID", Issuer: "FRA", Surname: "BERTHIER", GivenNames: "CORINNE", Number: "880692310285",
-			Nationality: "FRA", Birth: date("651206", "1965-12-06"), Sex: "F", Expiry: mrz.Date{Possible: true, Absent: true}, Issued: "1988-06"}},
+			Nationality: "FRA", Birth: date("651206", "1965-12-06"), Sex: "F", Expiry: derived("1998-06"), Issued: "1988-06"}},
 	{"French card with an office and two names", mrz.FRID, "IDFRADUMOULIN<<<<<<<<<<<<<<<<<751012\n1303751012348CLAIRE<<MARIE<7903144F0",
 		mrz.Fields{DocumentCode: "ID", Issuer: "FRA", Surname: "DUMOULIN", GivenNames: "CLAIRE MARIE", Number: "130375101234", Nationality: "FRA",
-			Birth: date("790314", "1979-03-14"), Sex: "F", Expiry: mrz.Date{Possible: true, Absent: true}, Issued: "2013-03", Optional: "751012"}},
+			Birth: date("790314", "1979-03-14"), Sex: "F", Expiry: derived("2028-03"), Issued: "2013-03", Optional: "751012"}},
 }
 
 func date(raw, iso string) mrz.Date { return mrz.Date{Raw: raw, ISO: iso, Possible: true} }
+
+func derived(iso string) mrz.Date { return mrz.Date{ISO: iso, Possible: true, Derived: true} }
 
 func TestSpecimens(t *testing.T) {
 	for _, z := range mrzSamples {

@@ -19,7 +19,7 @@ type Fields struct {
 	Birth         Date   `json:"birth"`
 	Sex           string `json:"sex"`
 	Expiry        Date   `json:"expiry"`
-	// Issued is the year and month of issue ("2013-03"). Only FRID has it, at the start of the number.
+	// Issued is the year and month of issue ("2013-03"). Only the national formats have it.
 	Issued    string `json:"issued,omitempty"`
 	Optional  string `json:"optional,omitempty"`
 	Optional2 string `json:"optional2,omitempty"`
@@ -31,13 +31,16 @@ func Parse(f Format, lines []string, today time.Time) (Fields, error) {
 	if !f.IsKnown() || !matchesFormat(f, lines) {
 		return Fields{}, fmt.Errorf("%w of format %s", ErrFormat, f)
 	}
+	if f == IDL {
+		return parseLicence(lines[0], today), nil
+	}
 	l := layouts[f]
 	out := Fields{
 		DocumentCode: stripFillers(l.code.slice(lines)),
 		Issuer:       stripFillers(l.issuer.slice(lines)),
 		Number:       stripFillers(l.number.slice(lines)),
 		Nationality:  stripFillers(l.nationality.slice(lines)),
-		Sex:          stripFillers(l.sex.slice(lines)),
+		Sex:          l.parseSex(lines),
 		Optional:     stripFillers(l.optional.slice(lines)),
 		Optional2:    stripFillers(l.secondOptional.slice(lines)),
 		Birth:        birthDate(l.birth.slice(lines), today),
@@ -56,15 +59,21 @@ func Parse(f Format, lines []string, today time.Time) (Fields, error) {
 			out.Number, out.Optional = "", "" // unknown whether the number continues
 		}
 	}
+	switch f {
+	case FRID:
+		out.DeriveFrenchExpiry(today)
+	case RUIP:
+		out.decodeRussian(lines[1])
+	}
 	return out, nil
 }
 
 // splitName splits the name field. cut reports whether the field is full.
 func (l *layout) splitName(lines []string) (surname, given string, cut bool) {
-	names := l.names.slice(lines)
+	names := clearPadding(l.names.slice(lines))
 	full := func(s string) bool { return s[len(s)-1] != '<' && s[len(s)-1] != Unread }
 	if l.given.to > 0 {
-		second := l.given.slice(lines)
+		second := clearPadding(l.given.slice(lines))
 		return stripFillers(names), stripFillers(second), full(names) || full(second)
 	}
 	surname, given, _ = strings.Cut(names, "<<")
@@ -73,6 +82,17 @@ func (l *layout) splitName(lines []string) (surname, given string, cut bool) {
 		given = ""
 	}
 	return stripFillers(surname), stripFillers(given), full(names)
+}
+
+// clearPadding replaces the unread characters after the end of a name with fillers. Three fillers prove that
+// the name has ended, unless a letter follows them.
+func clearPadding(field string) string {
+	last := len(strings.TrimRight(field, "<"+string(Unread)))
+	end := strings.Index(field[last:], "<<<")
+	if end < 0 {
+		return field
+	}
+	return field[:last+end] + strings.Repeat("<", len(field)-last-end)
 }
 
 // stripFillers replaces fillers with single spaces. It returns "" if s has an unread character.

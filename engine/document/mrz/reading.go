@@ -25,8 +25,12 @@ type Reading struct {
 	Plausible int `json:"-"`
 	// Listed is true if all country codes are known. No check digit covers them, but a misread letter is
 	// unlikely to give another known code.
-	Listed bool   `json:"-"`
-	Fields Fields `json:"fields"`
+	Listed bool `json:"-"`
+	// Unexpected counts the clear characters that the format's grammar does not allow. Irregular is true if one
+	// of them is more likely a misprint or an OCR error than an issuer's own convention.
+	Unexpected int    `json:"-"`
+	Irregular  bool   `json:"-"`
+	Fields     Fields `json:"fields"`
 	// Hidden are the characters that cannot be seen; each is Unread in Lines.
 	Hidden []HiddenChar `json:"hidden,omitempty"`
 }
@@ -88,6 +92,7 @@ func Evaluate(f Format, raw []string, alternatives [][]Probabilities, score floa
 	if r.Valid && len(hidden) == 0 {
 		r.Margin = l.margin(f, r.Lines, alternatives)
 	}
+	r.Unexpected, r.Irregular = l.countUnexpected(r.Lines, alternatives)
 	codes := 0
 	for _, s := range []span{l.issuer, l.nationality} {
 		if s.to == 0 {
@@ -100,7 +105,7 @@ func Evaluate(f Format, raw []string, alternatives [][]Probabilities, score floa
 	}
 	r.Listed = r.Plausible == codes
 	// Check digits that pass only after a repair prove nothing.
-	r.Trusted = r.Valid && len(hidden) == 0 && !r.MayBeCutOff() && r.Listed && r.CheckDigitRepairs() == 0 &&
+	r.Trusted = r.Valid && len(hidden) == 0 && !r.MayBeCutOff() && r.Listed && !r.Irregular && r.CheckDigitRepairs() == 0 &&
 		r.Confidence >= trustedConfidence && score > trustedScore && r.Margin >= trustedMargin
 	return r
 }
@@ -124,6 +129,17 @@ func (r *Reading) CheckDigitRepairs() int {
 	n := 0
 	for _, p := range r.Repairs {
 		if len(p.Why) > len(WhyCheckDigit) && p.Why[:len(WhyCheckDigit)] == WhyCheckDigit {
+			n++
+		}
+	}
+	return n
+}
+
+// IntactChecks counts the check digits that pass without a repair, over fields that are not empty.
+func (r *Reading) IntactChecks() int {
+	l, n := layouts[r.Format], 0
+	for _, c := range l.checks {
+		if l.checkPasses(r.Format, c, r.Raw) && strings.Trim(c.text(r.Raw), "<") != "" {
 			n++
 		}
 	}

@@ -39,6 +39,7 @@ const (
 	runnerUpDistance   = 0.7  // a fix is rejected as ambiguous if the runner-up is this close
 	unconfirmedPenalty = 3.0  // ranks candidates that the composite does not confirm last
 	fillerDoubt        = 0.02 // minimum P(<) to turn a lone letter in a name into a filler
+	sureLetter         = 0.9  // minimum probability of a letter that is kept where only fillers belong
 	maxCandidates      = 30   // single changes considered, and their pairs
 )
 
@@ -85,6 +86,7 @@ func correctWithLayout(f Format, l *layout, lines []string, alternatives [][]Pro
 		m.fixDocumentCode()
 	}
 	if l.names.to > 0 {
+		m.fixStrayLetters()
 		m.fixNamePadding()
 	}
 	for _, c := range m.layout.checks {
@@ -131,6 +133,27 @@ func (m *corrector) fixDocumentCode() {
 		m.set(position{0, 1}, '1', WhyDocumentCode, 0)
 	case 'Z':
 		m.set(position{0, 1}, '2', WhyDocumentCode, 0)
+	}
+}
+
+// fixStrayLetters restores the fillers that follow the given names and three fillers, where no letter belongs.
+// It changes nothing if the recogniser was sure of one of the letters.
+func (m *corrector) fixStrayLetters() {
+	s := m.layout.names
+	name := string(m.grid[s.line][s.from:s.to])
+	_, given, _ := strings.Cut(name, "<<")
+	_, padding, _ := strings.Cut(strings.TrimLeft(given, "<"), "<<<")
+	var stray []position
+	for at := s.to - len(padding); at < s.to; at++ {
+		if p := (position{s.line, at}); m.at(p) != '<' && m.at(p) != Unread {
+			if m.probability(p, m.at(p)) >= sureLetter {
+				return
+			}
+			stray = append(stray, p)
+		}
+	}
+	for _, p := range stray {
+		m.set(p, '<', WhyFiller, 0)
 	}
 }
 
