@@ -57,6 +57,7 @@ func parts() []part {
 		{"mrz", linesDir, nil, (*evaluation).lineVectors},
 		{"mrz", photographsDir, nil, (*evaluation).photographVectors},
 		{"mrz", photographsDir, photographFigures(), (*evaluation).photographs},
+		{"mrz", mrzSpecimensDir, mrzSpecimenFigures(), (*evaluation).mrzSpecimens},
 		{"mrz", linesDir, lineFigures(), (*evaluation).lines},
 		{"mrz", photographsDir, stressFigures(), (*evaluation).stress},
 		{"liveness", livenessDir, nil, (*evaluation).liveness},

@@ -27,10 +27,19 @@ type peer struct {
 }
 
 func allPeers() []peer {
-	return []peer{
+	return append([]peer{
 		{python.Environment{Name: "rapidocr", Packages: []string{"rapidocr==3.10.0", "onnxruntime==1.28.0", "opencv-python-headless"}},
 			"", "recognised lines that equal an MRZ line"},
-		{python.Environment{Name: "passporteye", Packages: []string{"passporteye==2.2.2"}}, "tesseract", "the MRZ lines"},
+	}, mrzPeers()...)
+}
+
+// mrzPeers returns the programs that find an MRZ and parse its fields.
+func mrzPeers() []peer {
+	return []peer{
+		{python.Environment{Name: "passporteye", Packages: []string{"passporteye==2.2.2", "pytesseract==0.3.13", "scikit-image==0.26.0"}},
+			"tesseract", "the MRZ lines"},
+		{python.Environment{Name: "fastmrz", Packages: []string{"fastmrz==2.1.2", "pytesseract==0.3.13", "opencv-python-headless==5.1.0.95"}},
+			"tesseract", "the MRZ lines"},
 	}
 }
 
@@ -70,9 +79,13 @@ func Peers(ctx context.Context, r *figure.Report, data string) error {
 		return err
 	}
 	settle(oursName, "the MRZ lines", ours)
+	var files []string
+	for _, k := range all {
+		files = append(files, path.Join(photographsDir, k.file))
+	}
 	for _, p := range allPeers() {
 		r.Declare(figures(p.Name)...)
-		read, why, err := p.read(ctx, e, all)
+		read, why, err := p.read(ctx, e, files)
 		switch {
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -91,7 +104,11 @@ func Peers(ctx context.Context, r *figure.Report, data string) error {
 // peerReading is a program's output for one picture.
 type peerReading struct {
 	Lines []string `json:"lines"`
-	CPU   float64  `json:"cpu_ms"`
+	// Fields holds the surname, the given names, the date of birth, the number and the expiry, if the program parses them.
+	Fields [5]string `json:"fields"`
+	// Trusted is true if the program vouches for its reading.
+	Trusted bool    `json:"trusted"`
+	CPU     float64 `json:"cpu_ms"`
 }
 
 // compareLines counts the pictures of which every line was read, and the lines.
@@ -146,7 +163,7 @@ func (e *evaluation) readOurs(ctx context.Context, all []photograph) ([]peerRead
 }
 
 // read installs the peer if necessary, and runs it. why names what is missing, and err has the details.
-func (p *peer) read(ctx context.Context, e *evaluation, all []photograph) (read []peerReading, why string, err error) {
+func (p *peer) read(ctx context.Context, e *evaluation, all []string) (read []peerReading, why string, err error) {
 	if p.needs != "" {
 		if _, err := exec.LookPath(p.needs); err != nil {
 			return nil, "no-" + p.needs, err
@@ -157,8 +174,8 @@ func (p *peer) read(ctx context.Context, e *evaluation, all []photograph) (read 
 		return nil, why, err
 	}
 	args := []string{"-c", peersScript, p.Name}
-	for _, k := range all {
-		args = append(args, e.path(path.Join(photographsDir, k.file)))
+	for _, file := range all {
+		args = append(args, e.path(file))
 	}
 	fmt.Fprintf(e.Progress, "%s reads %d photographs\n", p.Name, len(all))
 	out, err := python.Output(ctx, interpreter, args...)

@@ -1,12 +1,17 @@
 """Reads pictures with one program that others use; one line of JSON for each.
 
-Usage: peers.py rapidocr|passporteye PICTURE...
+Usage: peers.py rapidocr|passporteye|fastmrz PICTURE...
 """
 
 import json
 import logging
 import os
 import sys
+from collections.abc import Callable
+from functools import partial
+
+os.environ["ORT_DISABLE_TELEMETRY"] = "1"
+os.environ["OMP_THREAD_LIMIT"] = "1"  # Tesseract's idle threads spin
 
 
 def rapidocr():
@@ -14,7 +19,7 @@ def rapidocr():
 
     logging.disable(logging.INFO)
     engine = RapidOCR()
-    return lambda picture: list(engine(picture).txts or ())
+    return lambda picture: {"lines": list(engine(picture).txts or ())}
 
 
 def passporteye():
@@ -22,13 +27,40 @@ def passporteye():
 
     def read(picture):
         zone = read_mrz(picture)
-        return zone.aux["text"].split("\n") if zone else []
+        if not zone:
+            return {}
+        names = ("surname", "names", "date_of_birth", "number", "expiration_date")
+        fields = [getattr(zone, name, "") for name in names]
+        return {"lines": zone.aux["text"].split("\n"), "fields": fields, "trusted": bool(zone.valid)}
 
     return read
 
 
-read = {"rapidocr": rapidocr, "passporteye": passporteye}[sys.argv[1]]()
+def fastmrz() -> Callable[[str], dict[str, object]]:
+    import pytesseract
+    from fastmrz import FastMRZ
+
+    # The package lacks its Tesseract model. Unless that is installed, the English one stands in.
+    if "mrz" not in pytesseract.get_languages():
+        english = partial(pytesseract.image_to_string, lang="eng")
+        pytesseract.image_to_string = lambda image, lang, config: english(image, config=config)
+    engine = FastMRZ()
+
+    def read(picture: str) -> dict[str, object]:
+        text = engine.get_details(picture, ignore_parse=True)
+        try:
+            zone = engine.get_details(text, input_type="text")
+        except (ValueError, IndexError):  # a misread date, or a short line
+            zone = {}
+        names = ("surname", "given_name", "birth_date", "document_number", "expiry_date")
+        fields = [zone.get(name, "") for name in names]
+        return {"lines": text.split("\n"), "fields": fields, "trusted": zone.get("status") == "SUCCESS"}
+
+    return read
+
+
+read = {"rapidocr": rapidocr, "passporteye": passporteye, "fastmrz": fastmrz}[sys.argv[1]]()
 for picture in sys.argv[2:]:
     start = sum(os.times()[:4])  # this process and its children
-    lines = read(picture)
-    print(json.dumps({"lines": lines, "cpu_ms": 1000 * (sum(os.times()[:4]) - start)}), flush=True)
+    reading = read(picture)
+    print(json.dumps({**reading, "cpu_ms": 1000 * (sum(os.times()[:4]) - start)}), flush=True)
