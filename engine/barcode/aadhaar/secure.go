@@ -1,0 +1,119 @@
+package aadhaar
+
+import (
+	"bytes"
+	"compress/gzip"
+	"compress/zlib"
+	"crypto"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"math/big"
+	"strings"
+
+	"golang.org/x/text/encoding/charmap"
+)
+
+const (
+	// maxInflated is ten times the size of a real record.
+	maxInflated   = 16 << 10
+	signatureSize = 256
+	delimiter     = "\xff"
+)
+
+// Fields of a Secure QR code. From V2 on, the version precedes them. The portrait and the signature follow.
+const (
+	fieldContacts  = iota
+	fieldReference // the number's last four digits, and a time
+	fieldName
+	fieldBirth
+	fieldSex
+	fieldCareOf
+	fieldDistrict
+	fieldLandmark
+	fieldHouse
+	fieldLocation
+	fieldPostalCode
+	fieldPostOffice
+	fieldState
+	fieldStreet
+	fieldSubdistrict
+	fieldTown
+	fieldCount
+)
+
+// parseSecure parses a Secure QR code: one decimal number, whose bytes are a compressed record.
+func parseSecure(text string, uidai []*x509.Certificate) (*Card, error) {
+	number, ok := new(big.Int).SetString(text, 10)
+	if !ok || len(text) < 2*signatureSize { // A signature cannot be compressed.
+		return nil, ErrOther
+	}
+	record, err := inflate(number.Bytes())
+	if err != nil {
+		return nil, err
+	}
+	end := max(len(record)-signatureSize, 0)
+	parts := bytes.SplitN(record[:end], []byte(delimiter), fieldCount+2)
+	if bytes.HasPrefix(parts[0], []byte("V")) {
+		parts = parts[1:]
+	}
+	if len(parts) <= fieldCount || len(parts[fieldReference]) < 4 {
+		return nil, fmt.Errorf("%w: fields are missing", ErrMalformed)
+	}
+	field := func(i int) string {
+		var b strings.Builder
+		for _, c := range parts[i] {
+			b.WriteRune(charmap.ISO8859_1.DecodeByte(c))
+		}
+		return b.String()
+	}
+	c, err := newCard(string(parts[fieldReference][:4]), field(fieldName), field(fieldBirth), field(fieldSex), []string{
+		field(fieldHouse), field(fieldStreet), field(fieldLandmark), field(fieldLocation), field(fieldTown), field(fieldPostOffice),
+		field(fieldSubdistrict), field(fieldDistrict), field(fieldState), field(fieldPostalCode)})
+	if err != nil {
+		return nil, err
+	}
+	c.Signature = verify(record[:end], record[end:], uidai)
+	return c, nil
+}
+
+// inflate accepts gzip, which UIDAI specifies, and zlib, which other writers of the format use.
+func inflate(packed []byte) ([]byte, error) {
+	var r io.Reader
+	if z, err := gzip.NewReader(bytes.NewReader(packed)); err == nil {
+		z.Multistream(false)
+		r = z
+	} else if r, err = zlib.NewReader(bytes.NewReader(packed)); err != nil {
+		return nil, ErrOther
+	}
+	record, err := io.ReadAll(io.LimitReader(r, maxInflated+1))
+	switch {
+	case len(record) > maxInflated:
+		return nil, fmt.Errorf("%w: it inflates to more than %d bytes", ErrTooLarge, maxInflated)
+	case err != nil:
+		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)
+	}
+	return record, nil
+}
+
+// verify checks an RSA signature with SHA-256. It ignores the certificates' validity, because a card outlives the key that signed it.
+func verify(signed, signature []byte, uidai []*x509.Certificate) Signature {
+	digest, result := sha256.Sum256(signed), Unverified
+	for _, c := range uidai {
+		key, ok := c.PublicKey.(*rsa.PublicKey)
+		if !ok || key.Size() != signatureSize {
+			continue
+		}
+		if rsa.VerifyPKCS1v15(key, crypto.SHA256, digest[:], signature) == nil {
+			return Valid
+		}
+		// A signature by this key ends in the digest that was signed, and verifies with it.
+		opened := new(big.Int).Exp(new(big.Int).SetBytes(signature), big.NewInt(int64(key.E)), key.N).FillBytes(make([]byte, signatureSize))
+		if rsa.VerifyPKCS1v15(key, crypto.SHA256, opened[signatureSize-sha256.Size:], signature) == nil {
+			result = Invalid
+		}
+	}
+	return result
+}
