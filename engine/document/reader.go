@@ -6,6 +6,7 @@ package document
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"time"
 
@@ -74,6 +75,8 @@ type Options struct {
 	Text TextMode
 	// Layouts are tried before the built-in ones on a document without an MRZ.
 	Layouts []*layout.Layout
+	// UIDAI holds the certificates whose keys sign the QR codes of Aadhaar.
+	UIDAI []*x509.Certificate
 }
 
 // TextMode selects how much of the printed text is read.
@@ -103,6 +106,8 @@ type Document struct {
 	Quality   Quality          `json:"quality"`
 	// Signed lists the sources whose signature by the issuer was verified.
 	Signed []Source `json:"signed,omitempty"`
+	// Barcode is nil if the document has an MRZ, or no barcode with the holder's data was found.
+	Barcode *Barcode `json:"barcode,omitempty"`
 	// Layout names the layout by which the printed text of a document without an MRZ was read.
 	Layout string `json:"layout,omitempty"`
 	// OneSided is true if the layout says that the back has neither an MRZ nor data of the holder.

@@ -32,6 +32,7 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 	if err != nil {
 		return nil, 0, err
 	}
+	maskAadhaar(read)
 	return read, best, nil
 }
 
@@ -53,6 +54,9 @@ func (r *Reader) readWithoutMRZ(ctx context.Context, sides []*side, o Options) (
 		if s != sides[best] {
 			sides[best].absorb(s.Document)
 		}
+	}
+	if err := sides[best].readBarcodes(ctx, sides, o.UIDAI); err != nil {
+		return 0, err
 	}
 	return best, r.findCardOverprint(ctx, sides, sides[best])
 }

@@ -137,7 +137,8 @@ func (w *verification) readPages(ctx context.Context, pages []*picture.Picture) 
 }
 
 func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture, signedMRZ []string) ([]*document.Document, int, error) {
-	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ})
+	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ,
+		UIDAI: v.trust.UIDAI})
 }
 
 // Read reads the sides of a document as a verification does, and returns the reading of the one

@@ -10,11 +10,9 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	entry "gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 )
-
-// maskedDigits begins an Aadhaar number, whose last four digits identify nobody.
-const maskedDigits = "XXXXXXXX"
 
 // HolderQuery returns the screening query for a document's holder. It includes the printed name if that was
 // read, because the MRZ truncates and transliterates names.
@@ -59,7 +57,7 @@ func HolderQuery(d *document.Document) match.Query {
 	if code := alpha2(f.Nationality); code != "" {
 		q.Nationalities = []string{code}
 	}
-	if f.Number != "" && !strings.HasPrefix(f.Number, maskedDigits) {
+	if f.Number != "" && !aadhaar.IsMasked(f.Number) {
 		q.Documents = []string{f.Number}
 	}
 	return q

@@ -92,6 +92,9 @@ func addBarcodeSignal(l *signalList, d *document.Document) {
 	for _, c := range d.Conflicts {
 		conflicting = append(conflicting, c.Field)
 	}
+	if d.Barcode.IsAltered() {
+		conflicting = append(conflicting, "the barcode was changed after the issuer signed it")
+	}
 	for _, f := range d.Fields {
 		compared = compared || f.Agreement != ""
 	}

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -101,10 +102,10 @@ func (p *Pipeline) isAnonymous(row *command.Session) (is bool, err error) {
 }
 
 // documentIndex returns a document's blind index. It returns nil if an MRZ is hidden or not trusted, so that a
-// misread number is not counted as another document.
+// misread number is not counted as another document, and for a masked number, which many people share.
 func (p *Pipeline) documentIndex(tenant string, d *document.Document) ([]byte, error) {
 	f := d.UsableIdentity()
-	if f == nil || f.Number == "" || d.MRZ != nil && !d.Trusted && !d.MRZ.Trusted || d.MRZ == nil && d.ShouldHaveMRZ() {
+	if f == nil || f.Number == "" || aadhaar.IsMasked(f.Number) || d.MRZ != nil && !d.Trusted && !d.MRZ.Trusted || d.MRZ == nil && d.ShouldHaveMRZ() {
 		return nil, nil
 	}
 	t, err := p.store.TenantKey(tenant)

@@ -191,6 +191,9 @@ func describeWithoutMRZ(w *strings.Builder, d *document.Document) {
 		}
 		fmt.Fprintf(w, "  %-14s %s (%s)\n", strings.ReplaceAll(name, "_", " "), cli.OneLine(f.Value), strings.Join(sources, ", "))
 	}
+	if b := d.Barcode; b != nil {
+		fmt.Fprintf(w, "  %s\n", cmp.Or(b.Problem, fmt.Sprintf("%s barcode with %s data, signature: %s", b.Format, b.Standard, b.Signature)))
+	}
 	switch {
 	case d.ShouldHaveMRZ():
 		w.WriteString("  this document has an MRZ, which is cut off, covered or illegible\n")
