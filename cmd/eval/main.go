@@ -20,6 +20,7 @@ import (
 
 	"gatehouse/cmd/eval/accuracy"
 	"gatehouse/cmd/eval/audit"
+	"gatehouse/cmd/eval/barcodes"
 	"gatehouse/cmd/eval/clients"
 	"gatehouse/cmd/eval/cluster"
 	"gatehouse/cmd/eval/console"
@@ -43,6 +44,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   calibrate  fit the built-in packs' calibrations anew, and write them into cmd/assets
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
   zones      read partly occluded and intact MRZs; half an hour
+  barcodes   read PDF417 and QR symbols, beside zxing-cpp
   speed      measure time and memory, on pictures that it makes itself
   service    measure the built program as a node, on a disk
   gallery    search for faces beside other programs; takes 7 GB of disk
@@ -167,7 +169,8 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"zones": func(ctx context.Context, r *figure.Report) error {
 			return accuracy.MRZs(ctx, r, accuracy.MRZOptions{Count: f.rows, Quick: f.quick, Verbose: f.verbose})
 		},
-		"speed": func(ctx context.Context, r *figure.Report) error { return speed.Run(ctx, r, f.binary) },
+		"barcodes": func(ctx context.Context, r *figure.Report) error { return barcodes.Run(ctx, r, f.data) },
+		"speed":    func(ctx context.Context, r *figure.Report) error { return speed.Run(ctx, r, f.binary) },
 		"service": func(ctx context.Context, r *figure.Report) error {
 			return service.Run(ctx, r, service.Options{Program: f.binary, Only: f.only, Quick: f.quick})
 		},
