@@ -1,6 +1,7 @@
 package layout
 
 import (
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -40,8 +41,8 @@ func fold(text string) folded {
 // baseLetters returns the capitals or the digit that r stands for, or nothing.
 func baseLetters(r rune) string {
 	if r >= utf8.RuneSelf {
-		if i := runePosition("ØŁĐÐÞÆŒßĦƏº", unicode.ToUpper(r)); i >= 0 {
-			return [...]string{"O", "L", "D", "D", "TH", "AE", "OE", "SS", "H", "E", ""}[i]
+		if i := runePosition("ØŁĐÐÞÆŒßĦƏ", unicode.ToUpper(r)); i >= 0 {
+			return [...]string{"O", "L", "D", "D", "TH", "AE", "OE", "SS", "H", "E"}[i]
 		}
 		r, _ = utf8.DecodeRuneInString(norm.NFD.String(string(r)))
 	}
@@ -58,4 +59,90 @@ func runePosition(s string, r rune) int {
 		return -1
 	}
 	return utf8.RuneCountInString(before)
+}
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+func countFunc(text string, is func(rune) bool) (n int) {
+	for _, r := range text {
+		if is(r) {
+			n++
+		}
+	}
+	return n
+}
+
+// slashes are the letters that OCR reads for the slash between two languages.
+const slashes = "IL1"
+
+// tolerance returns how many OCR errors a phrase of n letters may have. A short one would match names.
+func tolerance(n int) int {
+	if n < 7 {
+		return 0
+	}
+	return min(3, (n-1)/5)
+}
+
+// match compares a phrase with the words that start at byte at of the key. It returns their end and the
+// number of errors, or an end of 0.
+func (f folded) match(phrase string, at int) (end, errs int) {
+	limit := tolerance(len(phrase))
+	text := f.key[at:min(len(f.key), at+len(phrase)+limit)]
+	endsWord := func(i int) bool {
+		const unmistakable = 10 // letters
+		return f.starts[i] || len(phrase) >= unmistakable || len(phrase) > 3 && strings.IndexByte(slashes, f.key[i]) >= 0 && f.starts[i+1] && i+1 < len(f.key)
+	}
+	if strings.HasPrefix(text, phrase) && endsWord(at+len(phrase)) {
+		return at + len(phrase), 0
+	}
+	if limit == 0 || len(text) < len(phrase)-limit {
+		return 0, 0
+	}
+	var cells [2*maxPhrase + 4]int
+	row := cells[:len(text)+1] // edit distances between the phrase so far and each prefix of text
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(phrase) {
+		diagonal := row[0]
+		row[0]++
+		for j := range len(text) {
+			if text[j] != phrase[i] {
+				diagonal++
+			}
+			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+		}
+		if slices.Min(row) > limit {
+			return 0, 0
+		}
+	}
+	errs = limit + 1
+	for j, d := range row {
+		if endsWord(at+j) && (d < errs || d == errs && end > 0 && f.starts[at+j]) {
+			end, errs = at+j, d
+		}
+	}
+	return end, errs
+}
+
+// has reports whether one of the phrases occurs as whole words. One of up to three letters must be the whole text.
+func (f folded) has(phrases []string) bool {
+	for _, p := range phrases {
+		for at := range len(f.key) {
+			if f.starts[at] && (len(p) > 3 || p == f.key) {
+				if end, _ := f.match(p, at); end > 0 {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+func foldAll(phrases []string) []string {
+	keys := make([]string, len(phrases))
+	for i, p := range phrases {
+		keys[i] = fold(p).key
+	}
+	return keys
 }

@@ -37,7 +37,7 @@ const (
 	other          = "other"           // captions whose values must not be taken for the holder's data
 )
 
-// Limits of a layout file. The largest built-in layout has about 10 KiB and 300 phrases in a list.
+// Limits of a layout file. The largest built-in layout has a quarter of the size.
 const (
 	MaxSize    = 64 << 10
 	maxPhrases = 1000 // in one list
@@ -51,6 +51,7 @@ const (
 	monthFirst   = "month_first"
 	givenFirst   = "given_first"
 	surnameFirst = "surname_first"
+	whole        = "whole"
 )
 
 // ErrInvalid is wrapped by every error of Parse.
@@ -60,11 +61,12 @@ var ErrInvalid = errors.New("invalid layout")
 type Layout struct {
 	// Name identifies the layout in results.
 	Name string
-	// Type and Issuer are empty if the layout serves several.
+	// Type and Issuer are empty if the file does not give them.
 	Type, Issuer string
 
 	file     file
 	patterns map[string]*regexp.Regexp // by field
+	anywhere map[string]*regexp.Regexp // by field
 	shows    *regexp.Regexp
 }
 
@@ -79,17 +81,19 @@ type file struct {
 	Dates    string              `yaml:"dates"`
 	Names    string              `yaml:"names"`
 	Lifelong bool                `yaml:"lifelong"`
+	OneSided bool                `yaml:"one_sided"`
 	Fields   map[string]rule     `yaml:"fields"`
 	Words    map[string][]string `yaml:"words"`
 }
 
-// rule says how one field is found. The ways are tried in this order.
+// rule says how one field is found.
 type rule struct {
 	Labels   []string `yaml:"labels"`
 	Captions []string `yaml:"captions"`
 	Above    string   `yaml:"above"`
-	Anywhere bool     `yaml:"anywhere"`
+	Anywhere string   `yaml:"anywhere"`
 	Pattern  string   `yaml:"pattern"`
+	Mask     bool     `yaml:"mask"`
 }
 
 // Parse reads a layout file. Its errors name the key that is wrong.
@@ -122,7 +126,7 @@ func parse(data []byte) (*Layout, error) {
 	if err := f.check(); err != nil {
 		return nil, err
 	}
-	l := &Layout{Name: f.Name, Type: f.Type, Issuer: f.Issuer, file: f, patterns: map[string]*regexp.Regexp{}}
+	l := &Layout{Name: f.Name, Type: f.Type, Issuer: f.Issuer, file: f, patterns: map[string]*regexp.Regexp{}, anywhere: map[string]*regexp.Regexp{}}
 	var err error
 	if l.shows, err = compilePattern("shows", f.Shows); err != nil {
 		return nil, err
@@ -134,14 +138,17 @@ func parse(data []byte) (*Layout, error) {
 		if l.patterns[name], err = compilePattern("fields."+name+".pattern", f.Fields[name].Pattern); err != nil {
 			return nil, err
 		}
+		if l.anywhere[name], err = compilePattern("fields."+name+".anywhere", f.Fields[name].Anywhere); err != nil {
+			return nil, err
+		}
 	}
 	return l, nil
 }
 
 var (
 	namePattern  = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
-	labelPattern = regexp.MustCompile(`^[1-9][0-9]?[a-e]?$`)
-	wordsPattern = regexp.MustCompile(`^(month_(0[1-9]|1[0-2])|lifelong|male|female|honorifics|headings|[A-Z]{3})$`)
+	labelPattern = regexp.MustCompile(`^([1-9][0-9]?[a-e]?|1,2)$`)
+	wordsPattern = regexp.MustCompile(`^(month_(0[1-9]|1[0-2])|lifelong|male|female|honorifics|headings|identity_card|residence_permit|[A-Z]{3})$`)
 )
 
 func (f *file) check() error {
@@ -155,7 +162,8 @@ func (f *file) check() error {
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Words)) {
 		if !wordsPattern.MatchString(key) {
-			return fmt.Errorf("words: %q must be month_01 to month_12, lifelong, male, female, honorifics, headings or a country code", key)
+			return fmt.Errorf("words: %q must be month_01 to month_12, lifelong, male, female, honorifics, headings, "+
+				"identity_card, residence_permit or a country code", key)
 		}
 		if err := checkPhrases("words."+key, f.Words[key]); err != nil {
 			return err
@@ -165,7 +173,7 @@ func (f *file) check() error {
 		checkChoice("type", f.Type, "identity_card", "driving_licence", "residence_permit"),
 		checkChoice("base", f.Base, "captions", "iso-18013", "aamva"),
 		checkChoice("dates", f.Dates, dayFirst, monthFirst),
-		checkChoice("names", f.Names, givenFirst, surnameFirst),
+		checkChoice("names", f.Names, whole, givenFirst, surnameFirst),
 		checkPhrases("titles", f.Titles))
 }
 
@@ -179,14 +187,14 @@ func (r rule) check(name string) error {
 	switch {
 	case name == "":
 		return errors.New("fields: a field has no name")
-	case len(r.Labels)+len(r.Captions) == 0 && r.Above == "" && r.Pattern == "":
-		return fmt.Errorf("%s: give labels, captions, above or pattern", key)
-	case r.Anywhere && r.Pattern == "":
-		return fmt.Errorf("%s.anywhere: needs a pattern", key)
+	case len(r.Labels)+len(r.Captions) == 0 && r.Above+r.Anywhere+r.Pattern == "":
+		return fmt.Errorf("%s: give labels, captions, above, anywhere or pattern", key)
+	case r.Mask && (r.Pattern == "" || name != Number):
+		return fmt.Errorf("%s.mask: only a number with a pattern can be masked", key)
 	case r.Above != "" && name != fullName:
 		return fmt.Errorf("%s.above: only the field name can be found by its position", key)
-	case r.Pattern != "" && name != Number && name != personalNumber:
-		return fmt.Errorf("%s.pattern: only number and personal_number have a pattern", key)
+	case r.Pattern+r.Anywhere != "" && name != Number && name != personalNumber:
+		return fmt.Errorf("%s: only number and personal_number take pattern and anywhere", key)
 	}
 	return errors.Join(
 		checkChoice("fields", name, Surname, GivenNames, fullName, Birth, Number, personalNumber, Expiry, Issued, Sex, other),

@@ -1,5 +1,7 @@
 package layout
 
+import "regexp"
+
 // Line is one printed line. Its box is in any unit, with the document upright.
 type Line struct {
 	Text       string
@@ -24,6 +26,8 @@ type Value struct {
 	Value string
 	// Printed is the text that Value was read from.
 	Printed string
+	// Unsure is true if the text may be misread, or the field was recognised by its position or form alone.
+	Unsure bool
 }
 
 // Reading is what the print of one side says.
@@ -38,6 +42,29 @@ type Reading struct {
 	Fields map[string]Value
 	// Lifelong is true if the document says that it does not expire, or is of a kind that never does.
 	Lifelong bool
-	// Script names the script if Outcome is UnsupportedScript and it is known, such as Han.
+	// Script names the script if Outcome is UnsupportedScript and the recogniser knows it, such as Han.
 	Script string
+	// OneSided is true if this kind of document has no MRZ on its back.
+	OneSided bool
+
+	masked *regexp.Regexp
+}
+
+// Mask returns text with the digits of the document's number replaced by X, except in its last four places,
+// if the layout says that the number must not be kept.
+func (r Reading) Mask(text string) string {
+	if r.masked == nil {
+		return text
+	}
+	out := []byte(text)
+	for _, m := range r.masked.FindAllSubmatchIndex(out, -1) {
+		const shown = 4
+		places := fold(text[m[2]:m[3]]).from
+		for _, at := range places[:max(0, len(places)-shown)] {
+			if isDigit(out[m[2]+at]) {
+				out[m[2]+at] = 'X'
+			}
+		}
+	}
+	return string(out)
 }

@@ -1,0 +1,9 @@
+# United Arab Emirates: identity card. The number identifies the holder, and the MRZ is on the back.
+name: emirates-id
+type: identity_card
+issuer: ARE
+base: captions
+shows: '784-?(19|20)\d\d-?\d{7}-?\d'
+names: whole
+fields:
+  number: {captions: [ID Number], pattern: '784-?\d{4}-?\d{7}-?\d', anywhere: '784-?\d{4}-?\d{7}-?\d'}

@@ -1,0 +1,99 @@
+package layout
+
+import (
+	"cmp"
+	"embed"
+	"fmt"
+	"io/fs"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+//go:embed builtin/*.yaml
+var builtinFiles embed.FS
+
+// Catalogue holds the built-in layouts. It is safe for concurrent use.
+type Catalogue struct {
+	layouts []*Layout // in the order in which they are tried, which is that of their files' names
+}
+
+// NewCatalogue parses the built-in layouts.
+func NewCatalogue() (*Catalogue, error) {
+	names, err := fs.Glob(builtinFiles, "builtin/*.yaml")
+	if err != nil {
+		return nil, err
+	}
+	c := &Catalogue{}
+	for _, name := range names {
+		data, err := builtinFiles.ReadFile(name)
+		if err != nil {
+			return nil, err
+		}
+		l, err := parse(data)
+		if err != nil {
+			return nil, fmt.Errorf("layout %s: %w", name, err)
+		}
+		c.layouts = append(c.layouts, l)
+	}
+	return c, nil
+}
+
+// applies reports whether the lines have one of the layout's titles, and the text that it shows.
+func (l *Layout) applies(lines []Line) bool {
+	titles := foldAll(l.file.Titles)
+	titled, shown := len(titles) == 0, l.shows == nil
+	for _, line := range lines {
+		titled = titled || fold(line.Text).has(titles)
+		shown = shown || l.shows.MatchString(strings.ToUpper(line.Text))
+	}
+	for i, a := range lines { // A title may take two lines.
+		for _, b := range lines[i+1 : min(len(lines), i+4)] {
+			titled = titled || b.Y < a.Y+2*a.H && b.X < a.X+a.W && a.X < b.X+b.W && fold(a.Text+" "+b.Text).has(titles)
+		}
+	}
+	return titled && shown
+}
+
+// caption is a folded phrase that announces a field.
+type caption struct{ key, field string }
+
+// rules are a layout together with its bases. Its own captions, labels and patterns come first.
+type rules struct {
+	kind, issuer, dates, names, above string
+	lifelong, oneSided, mask          bool
+
+	captions           []caption
+	labels             map[string]string   // field by label
+	words              map[string][]string // folded
+	patterns, anywhere map[string]*regexp.Regexp
+}
+
+func (c *Catalogue) rulesOf(l *Layout) *rules {
+	r := &rules{labels: map[string]string{}, words: map[string][]string{}, patterns: map[string]*regexp.Regexp{}, anywhere: map[string]*regexp.Regexp{}}
+	for {
+		f := &l.file
+		r.kind, r.issuer, r.dates, r.names = cmp.Or(r.kind, f.Type), cmp.Or(r.issuer, f.Issuer), cmp.Or(r.dates, f.Dates), cmp.Or(r.names, f.Names)
+		r.lifelong, r.oneSided = r.lifelong || f.Lifelong, r.oneSided || f.OneSided
+		for _, field := range slices.Sorted(maps.Keys(f.Fields)) {
+			rule := f.Fields[field]
+			r.above, r.mask = cmp.Or(r.above, rule.Above), r.mask || rule.Mask
+			r.patterns[field], r.anywhere[field] = cmp.Or(r.patterns[field], l.patterns[field]), cmp.Or(r.anywhere[field], l.anywhere[field])
+			for _, key := range foldAll(rule.Captions) {
+				r.captions = append(r.captions, caption{key, field})
+			}
+			for _, label := range rule.Labels {
+				r.labels[label] = cmp.Or(r.labels[label], field)
+			}
+		}
+		for key, words := range f.Words {
+			r.words[key] = append(r.words[key], foldAll(words)...)
+		}
+		i := slices.IndexFunc(c.layouts, func(base *Layout) bool { return base.Name == f.Base })
+		if i < 0 {
+			return r
+		}
+		l = c.layouts[i]
+	}
+}

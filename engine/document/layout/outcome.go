@@ -1,0 +1,75 @@
+package layout
+
+import (
+	"slices"
+	"unicode"
+)
+
+// fewForeign is the number of letters of another script that a pattern is not misread as.
+const fewForeign = 6
+
+// outcome judges a side by its fields and by all its lines, the illegible ones too.
+func (p *page) outcome(r Reading, lines []Line) Outcome {
+	const (
+		fewLines    = 3
+		fewCaptions = 2
+		clearScore  = 0.9
+		fewDigits   = 6 // of a date or a number
+	)
+	has := func(field string) bool { return r.Fields[field].Value != "" }
+	if has(Surname) && (has(Birth) || has(Number)) {
+		return Found
+	}
+	lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.W < 2*l.H })
+	var latin, foreign, clear, numbers, captions int
+	for _, l := range lines {
+		if l.Score < clearScore {
+			continue
+		}
+		letters := countFunc(l.Text, func(r rune) bool { return unicode.Is(unicode.Latin, r) })
+		latin, foreign = latin+letters, foreign+countFunc(l.Text, unicode.IsLetter)-letters
+		// The recogniser gives a line in a script that it lacks a few sure characters at most.
+		if float64(len(l.Text)) > 0.7*l.W/l.H {
+			clear++
+		}
+		if countFunc(l.Text, unicode.IsDigit) >= fewDigits {
+			numbers++
+		}
+	}
+	for _, s := range p.segments {
+		if s.isMark() && !s.isLabel && s.field != translation && s.to-s.from > 3 {
+			captions++
+		}
+	}
+	known := captions >= fewCaptions || r.Type != ""
+	switch {
+	case foreign >= fewForeign && 2*foreign > latin:
+		return UnsupportedScript
+	case len(lines) < fewLines && !known:
+		return NoDocument
+	case 2*clear < len(lines) && numbers > 0 && !known: // Blur would not spare the digits.
+		return UnsupportedScript
+	case 2*clear < len(lines):
+		return Illegible
+	case known || numbers > 0:
+		return UnknownLayout
+	}
+	return NoDocument
+}
+
+// scriptOf names the script other than Latin that most letters are in, or returns "" if there are hardly any.
+func scriptOf(lines []Line) string {
+	script, most := "", fewForeign-1
+	for _, name := range []string{"Han", "Cyrillic", "Greek", "Arabic", "Hebrew", "Hangul", "Thai", "Devanagari"} {
+		n := 0
+		for _, l := range lines {
+			if l.Score >= minScore {
+				n += countFunc(l.Text, func(r rune) bool { return unicode.Is(unicode.Scripts[name], r) })
+			}
+		}
+		if n > most {
+			script, most = name, n
+		}
+	}
+	return script
+}

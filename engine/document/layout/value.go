@@ -1,0 +1,159 @@
+package layout
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+)
+
+const (
+	// minScore is the score below which a line is no value, and sureScore that from which it is not Unsure.
+	minScore, sureScore = 0.8, 0.95
+	// lifelong is the value of an expiry that is printed in words.
+	lifelong = "lifelong"
+)
+
+// candidate is a text that has the form of a field's value.
+type candidate struct {
+	Value
+	in       *segment
+	from, to int // bytes of the line
+}
+
+// candidates returns the parts of a text that have the form of a field.
+func (p *page) candidates(s *segment, field string) []candidate {
+	if s.isMark() || s.line.Score < minScore {
+		return nil
+	}
+	text := s.text()
+	var found []candidate
+	add := func(v Value, from, to int) {
+		v.Printed, v.Unsure = strings.Trim(text[from:to], " :"), v.Unsure || s.line.Score < sureScore
+		found = append(found, candidate{v, s, s.from + from, s.from + to})
+	}
+	switch field {
+	case Birth, Expiry, Issued:
+		for _, d := range p.findDates(text) {
+			if v, ok := p.dateValue(d, field); ok {
+				add(v, d.from, d.to)
+			}
+		}
+		if field == Expiry && len(found) == 0 && fold(text).has(p.words[lifelong]) {
+			add(Value{Value: lifelong}, 0, len(text))
+		}
+	case Number, personalNumber:
+		for _, at := range p.findNumbers(text, p.patterns[field]) {
+			add(Value{Value: at.value, Unsure: at.unsure}, at.from, at.to)
+		}
+	case Sex:
+		if sex := p.sexOf(text); sex != "" {
+			add(Value{Value: sex}, 0, len(text))
+		}
+	case Surname, GivenNames, fullName:
+		if name := p.nameOf(text); name != "" {
+			add(Value{Value: name}, 0, len(text))
+		}
+	default:
+		add(Value{}, 0, len(text))
+	}
+	return found
+}
+
+// numberForm matches groups that have a digit, after at most two short groups of letters and before a check letter.
+var numberForm = regexp.MustCompile(`(?:^|[^\pL\d])((?:[A-Z]{1,3}[- ]){0,2}[A-Z]*\d[A-Z\d]*(?:(?:[-./]| ?- ?| )[A-Z]*\d[A-Z\d]*|-[A-Z]+)*` +
+	`(?: [A-EG-LN-Z]$)?)(?:$|[^\pL\d])`)
+
+// printedNumber is a number in a text.
+type printedNumber struct {
+	from, to int
+	value    string
+	unsure   bool
+}
+
+// ambiguousLetter matches an O or I that may be a digit.
+var ambiguousLetter = regexp.MustCompile(`[OI]\d|\d[OI]`)
+
+// findNumbers returns the numbers in a text that match pattern, or all if it is nil. A pattern also decides
+// whether an O is a zero.
+func (p *page) findNumbers(text string, pattern *regexp.Regexp) (found []printedNumber) {
+	const shortest, longest = 5, 20
+	t := []byte(text)
+	if pattern == nil {
+		pattern = numberForm
+		for _, d := range p.findDates(text) {
+			if !d.loose && (d.year > 100 || d.to == len(text)) {
+				copy(t[d.from:d.to], strings.Repeat("#", d.to-d.from))
+			}
+		}
+	}
+	if !pattern.Match(t) && pattern != numberForm && countFunc(text, unicode.IsDigit) > 2 {
+		t = bytes.ReplaceAll(t, []byte("O"), []byte("0"))
+	}
+	for _, m := range pattern.FindAllSubmatchIndex(t, -1) {
+		key := fold(string(t[m[2]:m[3]])).key
+		if pattern != numberForm || len(key) >= shortest && len(key) <= longest {
+			found = append(found, printedNumber{m[2], m[3], key, pattern == numberForm && ambiguousLetter.MatchString(key)})
+		}
+	}
+	return found
+}
+
+// sexOf returns M, F or X if the text starts with a word for it. Of several languages the last counts, which is
+// English or French: M is a woman in Spanish.
+func (p *page) sexOf(text string) string {
+	words := strings.Fields(strings.ReplaceAll(strings.ReplaceAll(strings.Trim(text, " :."), " /", "/"), "/ ", "/"))
+	if len(words) == 0 {
+		return ""
+	}
+	switch key := fold(words[0][strings.LastIndex(words[0], "/")+1:]).key; {
+	case slices.Contains(p.words["female"], key):
+		return "F"
+	case slices.Contains(p.words["male"], key):
+		return "M"
+	case key == "X":
+		return key
+	}
+	return ""
+}
+
+var (
+	// namePrefix matches what stands in front of a name: punctuation, or a note's mark such as [a] or 1.
+	namePrefix = regexp.MustCompile(`^[\s:.,*>]*(?:[\[(]a[\])]?|a[\])]|[12]\.)?[\s:.,*>]*`)
+	nameForm   = regexp.MustCompile(`^\p{Latin}[\p{Latin}\pM '’.,-]*$`)
+)
+
+// nameOf returns a text as a name in capitals, or "" if it cannot be one.
+func (p *page) nameOf(text string) string {
+	text = strings.TrimRight(text[len(namePrefix.FindString(text)):], " *:-")
+	words := strings.Fields(norm.NFC.String(text))
+	capitals, small := countFunc(text, unicode.IsUpper), countFunc(text, unicode.IsLower)
+	if !nameForm.MatchString(text) || capitals == 0 || fold(text).has(p.words["headings"]) {
+		return ""
+	}
+	for _, w := range words {
+		// Only a particle such as "van" is in small letters, and only a prefix such as Mc is followed by a capital.
+		upper, lower := countFunc(w, unicode.IsUpper), countFunc(w, unicode.IsLower)
+		if upper == 0 && lower > 3 || small > capitals && upper > 2 && lower > 2 && !strings.ContainsAny(w, "-'’") {
+			return ""
+		}
+	}
+	if len(words) > 1 && slices.Contains(p.words["honorifics"], fold(words[0]).key) {
+		words = words[1:]
+	}
+	if small < capitals { // Among capitals, a small l is a misread I.
+		for i, w := range words {
+			if countFunc(w, unicode.IsLower) == strings.Count(w, "l") && len(w) > 2 {
+				words[i] = strings.ReplaceAll(w, "l", "I")
+			}
+		}
+	}
+	return strings.ToUpper(strings.Join(words, " "))
+}
+
+func isInCapitals(text string) bool {
+	return countFunc(text, unicode.IsUpper) > 2*countFunc(text, unicode.IsLower)
+}
