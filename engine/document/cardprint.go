@@ -15,17 +15,20 @@ func (r *Reader) readCard(ctx context.Context, s *side, own []*layout.Layout) er
 	if err != nil {
 		return err
 	}
-	s.Outcome, s.Layout, s.Script = read.Outcome, read.Layout, read.Script
+	s.Outcome, s.Layout, s.Script, s.OneSided = read.Outcome, read.Layout, read.Script, read.OneSided
 	s.fragment = slices.ContainsFunc(s.Text, func(t Text) bool { return strings.Contains(t.Text, "<<<") })
 	values := map[string]string{FieldIssuer: read.Issuer}
 	if read.Lifelong {
 		values[FieldExpiry] = NoExpiry
 	}
-	for name, v := range read.Fields {
-		values[name] = v.Value
-	}
 	// The issuer is inferred from words on the card, so it must not contradict a barcode.
-	s.Merge(Reading{Source: FromPrint, Type: read.Type, Values: values, Unsure: []string{FieldIssuer}})
+	unsure := []string{FieldIssuer}
+	for name, v := range read.Fields {
+		if values[name] = v.Value; v.Unsure {
+			unsure = append(unsure, name)
+		}
+	}
+	s.Merge(Reading{Source: FromPrint, Type: read.Type, Values: values, Unsure: unsure})
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -58,41 +59,6 @@ var keywords = []struct {
 	{Visa, strings.Fields(`VISA WIZA`)},
 }
 
-// classify determines the type of a document without an MRZ from its title. Unless everything is set, it
-// reads only the lines that look like a title.
-func (r *Reader) classify(ctx context.Context, s *side, everything bool) error {
-	sheet, err := r.detectTextLines(ctx, s.detections, nil)
-	if err != nil {
-		return err
-	}
-	if everything {
-		err = sheet.readAll(ctx)
-	} else {
-		err = sheet.readTitles(ctx)
-	}
-	s.Text = sheet.texts()
-	s.Type = typeByWords(s.Text)
-	return err
-}
-
-func (s *sheet) readTitles(ctx context.Context) error {
-	const tries = 6
-	if err := s.skim(ctx); err != nil {
-		return err
-	}
-	var words []string
-	for _, k := range keywords {
-		words = append(words, k.words...)
-	}
-	titles := s.rankLines(words...)
-	for _, k := range titles[:min(len(titles), tries)] {
-		if err := s.read(ctx, k.line, 1); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // typeByWords returns the document type whose keyword occurs in texts, or Unknown. It never guesses.
 func typeByWords(texts []Text) string {
 	for _, k := range keywords {
@@ -113,5 +79,32 @@ func typeByWords(texts []Text) string {
 // readLayout reads the print of a side without an MRZ, and sets its text and type. The layouts in own are
 // tried before the built-in ones.
 func (r *Reader) readLayout(ctx context.Context, s *side, own []*layout.Layout) (layout.Reading, error) {
-	return layout.Reading{Outcome: layout.UnknownLayout}, r.classify(ctx, s, true)
+	sheet, err := r.detectUpright(ctx, s.detections)
+	if err != nil {
+		return layout.Reading{}, err
+	}
+	s.sheets = append(s.sheets, sheet)
+	if err := sheet.readAll(ctx); err != nil {
+		return layout.Reading{}, err
+	}
+	s.Type = typeByWords(sheet.texts())
+	read := r.layouts.Read(sheet.uprightLines(), own, s.today)
+	switch {
+	case (s.Type == Passport || s.Type == Visa) && read.Type == "":
+		// These always have an MRZ, which a better picture will show.
+		read = layout.Reading{Outcome: layout.UnknownLayout}
+	case len(read.Fields) > 0:
+		if err := sheet.rereadDoubtfulValues(ctx); err != nil {
+			return layout.Reading{}, err
+		}
+		read = r.layouts.Read(sheet.uprightLines(), own, s.today)
+	}
+	if s.Quality.IsBlurred() && (read.Outcome == layout.NoDocument || read.Outcome == layout.UnsupportedScript && read.Script == "") {
+		read.Outcome = layout.Illegible
+	}
+	s.Type, s.Text = cmp.Or(read.Type, s.Type), sheet.texts()
+	for i, t := range s.Text {
+		s.Text[i].Text = read.Mask(t.Text)
+	}
+	return read, nil
 }

@@ -22,6 +22,7 @@ type Reader struct {
 	detector *onnx.Network
 	text     *recogniser // general text model
 	mrzModel *recogniser // MRZ only, forty times as fast; nil if the pack has none
+	layouts  *layout.Catalogue
 }
 
 // New returns a Reader for the text models of a pack. Models are loaded on first use.
@@ -46,6 +47,9 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
 		return nil, err
 	}
 	r := &Reader{detector: detector, text: &recogniser{Network: text}}
+	if r.layouts, err = layout.NewCatalogue(); err != nil {
+		return nil, err
+	}
 	if len(p.Find(pack.MRZRecognise)) > 0 {
 		model, err := load(pack.MRZRecognise)
 		if err != nil {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strings"
+	"unicode"
 
 	"gatehouse/engine/document/layout"
 )
@@ -81,6 +83,37 @@ func textExtent(boxes []box, right vec) (origin, size vec) {
 	return right.times(x - pad).add(right.normal().times(y - pad)), size.add(vec{2 * pad, 2 * pad})
 }
 
+// rereadDoubtfulValues reads those lines again that may be values and have an uncertain character, and lets the
+// readings vote. No check digit will catch an error in them.
+func (s *sheet) rereadDoubtfulValues(ctx context.Context) error {
+	const most, longest = 10, 32 // lines, bytes
+	n := 0
+	for _, l := range s.legibleLines() {
+		first := l.readings[0]
+		isCaption := strings.ContainsFunc(first.text, unicode.IsLower) && strings.Contains(first.text, "/") && !strings.ContainsAny(first.text, "0123456789")
+		if len(first.alternatives) == 0 || len(first.text) > longest || isCaption || n == most {
+			continue
+		}
+		n++
+		if err := s.reread(ctx, l); err != nil {
+			return err
+		}
+		votes := &line{readings: slices.Clone(l.readings)}
+		slices.SortStableFunc(l.readings, func(a, b reading) int { return votes.votesFor(b) - votes.votesFor(a) })
+	}
+	return nil
+}
+
+// votesFor counts the readings of a line that have the letters and digits of r.
+func (l *line) votesFor(r reading) (n int) {
+	for _, other := range l.readings {
+		if alphanumeric(other.text) == alphanumeric(r.text) {
+			n++
+		}
+	}
+	return n
+}
+
 // uprightLines returns the lines that were read, legible or not, in the document's own frame and in original pixels.
 func (s *sheet) uprightLines() []layout.Line {
 	var out []layout.Line
@@ -88,7 +121,9 @@ func (s *sheet) uprightLines() []layout.Line {
 	for _, l := range s.lines {
 		if len(l.readings) > 0 && math.Abs(l.u.dot(s.right)) > sidewaysCosine {
 			x, y := l.c.dot(s.right)-l.long/2, l.c.dot(s.right.normal())-l.short/2
-			out = append(out, layout.Line{Text: l.readings[0].text, Score: l.readings[0].score, X: k * x, Y: k * y, W: k * l.long, H: k * l.short})
+			best := l.readings[0]
+			out = append(out, layout.Line{Text: best.text, Score: best.score, Disputed: l.votesFor(best) < len(l.readings),
+				X: k * x, Y: k * y, W: k * l.long, H: k * l.short})
 		}
 	}
 	return out

@@ -50,10 +50,11 @@ func (p *page) read() Reading {
 		}
 	}
 	r := Reading{Type: cmp.Or(p.kind, p.typeByTitle()), Issuer: cmp.Or(p.issuer, p.issuerByHeading()), OneSided: p.oneSided, Fields: map[string]Value{}}
-	if r.Issuer == "" && street != nil && p.dates == monthFirst && slices.ContainsFunc(p.segments, hasZIPCode) {
-		r.Issuer = "USA"
+	country := r.Issuer
+	if p.issuer == "" && p.dates == monthFirst && slices.ContainsFunc(p.segments, hasZIPCode) {
+		country, r.Issuer = "USA", cmp.Or(r.Issuer, "USA")
 	}
-	p.chooseDateOrder(r.Issuer)
+	p.chooseDateOrder(country)
 	p.resolveNameCaptions()
 	p.readMarks()
 	p.findUnmarkedDates()
@@ -177,7 +178,7 @@ func (p *page) findUnmarkedNumber() {
 				printed := s.text()[at.from:at.to]
 				// Without a pattern of its own, the number must stand alone.
 				if p.patterns[field] != nil || at.value == fold(s.line.Text).key && countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1 {
-					found[at.value] = candidate{Value: Value{at.value, printed, p.patterns[field] == nil || s.line.Score < sureScore}, in: s}
+					found[at.value] = candidate{Value: Value{at.value, printed, p.patterns[field] == nil || s.line.isUnsure()}, in: s}
 				}
 			}
 		}

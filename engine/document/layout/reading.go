@@ -6,8 +6,11 @@ import "regexp"
 type Line struct {
 	Text       string
 	Score      float64 // mean probability of its characters
+	Disputed   bool    // another crop of the line was read differently
 	X, Y, W, H float64
 }
+
+func (l *Line) isUnsure() bool { return l.Disputed || l.Score < sureScore }
 
 // Outcome says how much of a picture could be read.
 type Outcome string

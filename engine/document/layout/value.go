@@ -32,7 +32,7 @@ func (p *page) candidates(s *segment, field string) []candidate {
 	text := s.text()
 	var found []candidate
 	add := func(v Value, from, to int) {
-		v.Printed, v.Unsure = strings.Trim(text[from:to], " :"), v.Unsure || s.line.Score < sureScore
+		v.Printed, v.Unsure = strings.Trim(text[from:to], " :"), v.Unsure || s.line.isUnsure()
 		found = append(found, candidate{v, s, s.from + from, s.from + to})
 	}
 	switch field {

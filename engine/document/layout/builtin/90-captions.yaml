@@ -44,7 +44,7 @@ fields:
       Número de documento, N° de documento, Nº documento, Num soporte, Num soport, IDESP, Numero documento, Documentnummer, Kaartnr., Kaartnummer,
       Seria i numer, Seria i numer dokumentu, Numer dowodu osobistego, Numer dokumentu, Číslo dokladu, Številka dokumenta, Številka izkaznice, Broj osobne iskaznice,
       Broj dokumenta, Serijski broj, Reg. br., Număr document, Nr. document, Seria, Okmányazonosító, Okmányszám, Nr. letërnjoftim, Numri i dokumentit, Kortnummer,
-      Kortnr., Dokumentnummer, Kortin numero, Dokumendi number, Dokumenta Nr., Kortelės Nr., Dokumento Nr., Seri No, Belge No]
+      Kortnr., Dokumentnummer, Kortin numero, Dokumendi number, Dokumenta Nr., Kortelės Nr., Dokumento Nr., Seri No, Belge No, Nomor kartu]
     anywhere: '[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}'
   personal_number:
     captions: [Personal No, Personal number, Personal code, Personal ID number, ID No, ID number, Identity No, Identity number, Identification number,
