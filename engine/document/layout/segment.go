@@ -159,7 +159,11 @@ func (r *rules) findCaptions(l *Line) []*segment {
 			if end == 0 || errs > 0 && (len(c.key) < 9 && !follows && !isAfterSeparator(l.Text[:f.from[at]]) || lacksNo(c.key, f.key[at:end])) {
 				continue
 			}
-			if worth := 2*len(c.key) - 5*errs; worth > bestWorth {
+			worth := 2*len(c.key) - 5*errs
+			if errs > 1 && strings.ContainsAny(l.Text[f.from[at]:f.to[end-1]], separators) {
+				worth = 1 // "Prénoms / Given names" is only three letters from "Parents' given names".
+			}
+			if worth > bestWorth {
 				best, bestEnd, bestWorth = c, end, worth
 			}
 		}
