@@ -143,8 +143,10 @@ func TestDocumentChecksInATestTenant(t *testing.T) {
 	r := newSimulation(t)
 	for name, rule := range map[string]string{
 		"document.print": "document.print.failed", "document.unconfirmed": "document.print.confirmed.failed",
-		"document.specimen":  "document.not_specimen.failed",
-		"document.under_age": "document.minimum_age.failed", "subject.name_mismatch": "subject.expected_name.failed",
+		"document.no_mrz": "document.machine_readable.failed", "document.unknown_layout": "document.known_layout.failed",
+		"document.unsupported_script": "document.script.failed",
+		"document.specimen":           "document.not_specimen.failed",
+		"document.under_age":          "document.minimum_age.failed", "subject.name_mismatch": "subject.expected_name.failed",
 	} {
 		id := r.begin(t, name, "approved")
 		if state, rules := outcome(t, r.app, id); state != "review" || !slices.Equal(rules, []string{rule}) {
