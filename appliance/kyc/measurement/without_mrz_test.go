@@ -1,0 +1,102 @@
+package measurement
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
+)
+
+// printedCard returns a sharp document whose print has a holder's data, with some values replaced.
+func printedCard(kind string, replaced ...string) *document.Document {
+	d := unreadCard(kind, layout.Found)
+	values := map[string]string{"surname": "MÜLLER", "given_names": "ANNA", "birth": "1974-08-12", "number": "B072RRE2I55", "expiry": "2031-01-01"}
+	for pair := range slices.Chunk(replaced, 2) {
+		values[pair[0]] = pair[1]
+	}
+	d.Merge(document.Reading{Source: document.FromPrint, Values: values})
+	return d
+}
+
+func unreadCard(kind string, o layout.Outcome) *document.Document {
+	return &document.Document{Type: kind, Outcome: o, Fields: map[string]document.Field{}, Quality: document.Quality{document.Sharpness: {Passed: true}}}
+}
+
+func TestReasonsWithoutMRZ(t *testing.T) {
+	rules, err := ruleset.Default()
+	if err != nil {
+		t.Fatal(err)
+	}
+	const licence, card = document.DrivingLicence, document.IdentityCard
+	oneSided, forged := printedCard(card), printedCard(licence)
+	oneSided.OneSided = true
+	forged.Merge(document.Reading{Source: document.FromBarcode, Values: map[string]string{"birth": "1984-08-12"}})
+	for name, c := range map[string]struct {
+		document *document.Document
+		back     cardBack
+		want     string
+	}{
+		"a licence":                 {document: printedCard(licence), want: "no_mrz"},
+		"expired":                   {document: printedCard(licence, "expiry", "2026-11-23"), want: "no_mrz printed_date"},
+		"on its last day":           {document: printedCard(licence, "expiry", "2026-11-24"), want: "no_mrz"},
+		"for life":                  {document: printedCard(licence, "expiry", document.NoExpiry), want: "no_mrz"},
+		"born in the future":        {document: printedCard(licence, "birth", "2074-08-12"), want: "no_mrz printed_date"},
+		"a minor":                   {document: printedCard(licence, "birth", "2010-08-12"), want: "no_mrz under_age"},
+		"a specimen":                {document: printedCard(licence, "surname", "SPÉCIMEN"), want: "no_mrz specimen"},
+		"another barcode":           {document: forged, want: "no_mrz print"},
+		"a passport, cut off":       {document: printedCard(document.Passport), want: "unread"},
+		"a card's front":            {document: printedCard(card), want: "back_missing"},
+		"both sides":                {document: printedCard(card), back: cardBack{shown: true}, want: "no_mrz"},
+		"a blurred back":            {document: printedCard(card), back: cardBack{shown: true, blurred: true}, want: "blurred"},
+		"a card that needs no back": {document: oneSided, want: "no_mrz"},
+		"an unknown layout":         {document: unreadCard(document.Unknown, layout.UnknownLayout), want: "unknown_layout"},
+		"another script":            {document: unreadCard(document.Unknown, layout.UnsupportedScript), want: "unsupported_script"},
+		"no document":               {document: unreadCard(document.Unknown, layout.NoDocument), want: "unread"},
+	} {
+		today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC)
+		w := &verification{v: &Verifier{now: func() time.Time { return today }}, document: c.document, portrait: &alignedFace{}, back: c.back}
+		l := &signalList{}
+		w.addDocumentSignals(l, nil)
+		w.addPortraitSignals(l, nil)
+		d, err := rules.Decide(context.Background(), (&ruleset.Policy{}).Reevaluate(l.signals, Attributes(c.document, today)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, r := range d.Reasons {
+			if code, ok := strings.CutPrefix(r.Code, "document."); ok {
+				got = append(got, code)
+			}
+		}
+		if strings.Join(got, " ") != c.want || d.Outcome != ruleset.Review {
+			t.Errorf("%s: %s for %v, want %s", name, d.Outcome, got, c.want)
+		}
+	}
+}
+
+func TestHolderWithoutMRZ(t *testing.T) {
+	d := printedCard(document.DrivingLicence)
+	if q := HolderQuery(d); !slices.Equal(q.Names, []string{"ANNA MÜLLER"}) || len(q.Births) != 1 || !slices.Equal(q.Documents, []string{"B072RRE2I55"}) {
+		t.Errorf("%+v", q)
+	}
+	if q := HolderQuery(printedCard(document.IdentityCard, "number", "XXXXXXXX1234")); q.Documents != nil {
+		t.Errorf("a masked number is screened: %+v", q)
+	}
+	d.Merge(document.Reading{Source: document.FromBarcode, Values: map[string]string{"surname": "OKONKWO"}})
+	if q := HolderQuery(d); !slices.Equal(q.Names, []string{"ANNA OKONKWO", "ANNA MÜLLER"}) {
+		t.Errorf("with another name in the barcode: %q", q.Names)
+	}
+	undivided := printedCard(document.IdentityCard, "surname", "ANNA MÜLLER", "given_names", "")
+	for _, d := range []*document.Document{printedCard(document.DrivingLicence), undivided} {
+		for name, want := range map[string]bool{"Anna Müller": true, "Mueller, Anna": true, "Berta Müller": false} {
+			if got := (ExpectedIdentity{Name: name}).sameName(d.Identity()); got != want {
+				t.Errorf("%s is %s: %t", name, d.Identity().Surname, got)
+			}
+		}
+	}
+}
