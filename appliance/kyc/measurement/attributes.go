@@ -15,7 +15,7 @@ func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
 		return ruleset.Attributes{}
 	}
 	a := ruleset.Attributes{Age: age(f.Birth.ISO, day), Nationality: alpha3(f.Nationality), Issuer: alpha3(f.Issuer)}
-	if d.Type != document.Unknown {
+	if d.Type != document.Unknown || d.MRZ != nil { // A document that can be approved must pass the tenant's list of types.
 		a.DocumentType = d.Type
 	}
 	return a

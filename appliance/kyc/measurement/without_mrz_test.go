@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
 )
@@ -35,6 +36,8 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 	const licence, card = document.DrivingLicence, document.IdentityCard
 	oneSided, forged := printedCard(card), printedCard(licence)
 	oneSided.OneSided = true
+	altered := printedCard(licence)
+	altered.Barcode = &document.Barcode{Signature: aadhaar.Invalid}
 	forged.Merge(document.Reading{Source: document.FromBarcode, Values: map[string]string{"birth": "1984-08-12"}})
 	for name, c := range map[string]struct {
 		document *document.Document
@@ -49,6 +52,7 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 		"a minor":                   {document: printedCard(licence, "birth", "2010-08-12"), want: "no_mrz under_age"},
 		"a specimen":                {document: printedCard(licence, "surname", "SPÉCIMEN"), want: "no_mrz specimen"},
 		"another barcode":           {document: forged, want: "no_mrz print"},
+		"a broken signature":        {document: altered, want: "no_mrz print"},
 		"a passport, cut off":       {document: printedCard(document.Passport), want: "unread"},
 		"a card's front":            {document: printedCard(card), want: "back_missing"},
 		"both sides":                {document: printedCard(card), back: cardBack{shown: true}, want: "no_mrz"},

@@ -1,0 +1,43 @@
+package appliance_test
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/specimen"
+)
+
+func TestLicenceByOwnLayout(t *testing.T) {
+	c := appliancetest.Start(t).Tenant(t).Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
+	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: appliancetest.Portrait(t, "samples/obama.jpg"),
+		Today: time.Now(), Font: enginetest.Asset(t, "OCRB.otf")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var licence bytes.Buffer
+	if err := specimen.WriteJPEG(&licence, s.Image, 92); err != nil {
+		t.Fatal(err)
+	}
+	settings := func(text string) *appliancetest.Response {
+		return c.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\n" + text}))
+	}
+	const layouts = "layouts: [{name: roads-office, type: driving_licence, base: iso-18013, titles: [Roads office]}]\n"
+	if a := settings(strings.Replace(layouts, "iso-18013", "iso", 1)); !bytes.Contains(a.Body, []byte("must be one of")) {
+		t.Errorf("a wrong layout: %s", a.Body)
+	}
+	settings(layouts+"documents: [{type: driving_licence}]\n").Want(t, 200)
+
+	a := verdict(t, c, appliancetest.Request("1"), licence.Bytes(), "document.machine_readable.failed")
+	result := c.Do(t, "GET", "/v1/sessions/"+a.Text(t, "id")+"/result", nil, "Purpose: review").Want(t, 200)
+	for path, want := range map[string]string{"layout": "roads-office", "type": "driving_licence", "fields.birth.value": s.Fields.Birth.ISO,
+		"fields.birth.sources": "[print]", "fields.birth.agree": "true"} {
+		if got := result.Text(t, "document."+path); got != want {
+			t.Errorf("%s is %q, want %q", path, got, want)
+		}
+	}
+}
