@@ -162,6 +162,7 @@ fuzz: assets
 eval: gatehouse
 	go run ./cmd/eval decisions --doc docs/decisions.md $(EARLIER:%=--release %)
 	go run ./cmd/eval accuracy --doc docs/accuracy.md
+	go run ./cmd/eval barcodes --doc docs/barcodes.md
 
 # Reads 3,000 partly hidden MRZs: no misread may be trusted. Takes half an hour.
 eval-zones: gatehouse
