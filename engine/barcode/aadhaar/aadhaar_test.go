@@ -107,6 +107,7 @@ func TestMask(t *testing.T) {
 		"No.234567890124.":           "No.XXXXXXXX0124.",
 		"VID : 9123 4567 8901 2345":  "VID : XXXX XXXX XXXX 2345",
 		"234S 6789 O124":             "XXXX XXXX O124",
+		"VID:XXXX XXXX8912 3456":     "VID:XXXX XXXXXXXX 3456",
 		"2345 678 0124":              "XXXX XXX 0124",
 		"DOB: 02-01-1990 1990-01-02": "DOB: 02-01-1990 1990-01-02",
 		"Pune 411001":                "Pune 411001",

@@ -10,8 +10,8 @@ const maskedPrefix = "XXXXXXXX"
 
 var (
 	// number matches an Aadhaar number of 12 digits or a virtual ID of 16, also if OCR has lost or added a digit, or has taken one
-	// for a letter. Spaces, dots or hyphens may follow a group of three or more, so dates do not match.
-	number = regexp.MustCompile(`(?:[0-9OoIlSB]{3,}[ .-]{0,2})+[0-9OoIlSB]{3,}`)
+	// for a letter, or a part is masked already. Separators may only follow a group of three or more, so dates do not match.
+	number = regexp.MustCompile(`(?:[0-9OoIlSBX]{3,}[ .-]{0,2})+[0-9OoIlSBX]{3,}`)
 	// grouped matches either number as it is printed.
 	grouped = regexp.MustCompile(`\b[2-9]\d{3}(?: \d{4}){2,3}\b`)
 )
@@ -19,7 +19,7 @@ var (
 // Mask replaces all but the last four digits of anything in text that may be an Aadhaar number or a virtual ID.
 func Mask(text string) string {
 	return number.ReplaceAllStringFunc(text, func(run string) string {
-		if len(digitsOf(run)) < 9 || len(run) < 11 {
+		if len(digitsOf(run))+strings.Count(run, "X") < 9 || len(run) < 11 {
 			return run
 		}
 		masked, kept := []byte(run), 0
