@@ -98,3 +98,10 @@ func TestOnlyAadhaarNumbersAreMasked(t *testing.T) {
 		}
 	}
 }
+
+func TestLettersReadIntoABarcodeAreNoSpecimenMark(t *testing.T) {
+	d := &Document{Barcode: &Barcode{Format: barcode.QR}}
+	if part, whole := d.overprintWord("ALLI", 25, true), d.overprintWord("SAMPLE", 25, true); part != "" || whole != "SAMPLE" {
+		t.Errorf("got %q and %q", part, whole)
+	}
+}

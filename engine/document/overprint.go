@@ -106,6 +106,7 @@ func (d *Document) overprintWord(text string, height float64, slanted bool) stri
 	// unlikely to be anything else.
 	least := math.MaxInt
 	switch capitals := text == strings.ToUpper(text); {
+	case d.Barcode != nil: // The recogniser reads a few huge letters into a barcode.
 	case capitals && height >= hugePrint && slanted:
 		least = 3
 	case capitals && height >= hugePrint:
