@@ -71,6 +71,9 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	case row.ErasedNs != 0:
 		return refuse(SubjectErased)
 	}
+	if !a.isVersionActive(sinceChip) { // earlier releases drop it
+		s.ChipNonce = nil
+	}
 	s.Subject, s.State = u.Id, Created
 	for _, e := range a.Events {
 		e.Subject = u.Id
