@@ -42,6 +42,7 @@ type Case struct {
 	Others                []SimilarPerson
 	Gone                  []string // notices of face matches that are no longer on file
 	Fields                FieldTable
+	Chip                  []ChipFact
 	Applicant             Applicant
 	Decision              *Decision
 	Steps                 []HistoryEntry

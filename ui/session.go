@@ -15,6 +15,7 @@ type Session struct {
 	Purpose           string // access purpose; if empty, pictures and document are hidden
 	Pictures          []Picture
 	Fields            FieldTable
+	Chip              []ChipFact
 	Applicant         Applicant
 	Report            *KYCReportForm // nil until a purpose is chosen
 
@@ -28,6 +29,9 @@ type Session struct {
 }
 
 func (*Session) template() string { return "session" }
+
+// ChipFact is something that was found of a document's chip.
+type ChipFact struct{ Name, Value string }
 
 // KYCReportForm downloads the KYC report of a session or a customer.
 type KYCReportForm struct{ Action, Purpose string }

@@ -15,8 +15,11 @@ import (
 )
 
 // Picture returns a slot's decoded picture, so that only pixels leave the node, never the uploaded bytes. The
-// pages of a scan are stacked vertically. It records the access in the audit log before it returns.
+// pages of a scan are stacked vertically, and a chip gives its portrait. It records the access in the audit log before it returns.
 func (s *Service) Picture(ctx context.Context, c access.Caller, session, slot string) (*picture.Picture, error) {
+	if slot == state.SlotChip {
+		return s.chipPortrait(ctx, c, session)
+	}
 	pages, err := s.decodePages(ctx, c, session, slot)
 	if err != nil {
 		return nil, err

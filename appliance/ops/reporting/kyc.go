@@ -57,6 +57,8 @@ type Session struct {
 	MonitoringEndedAt time.Time         `json:"monitoring_ended_at,omitzero"`
 
 	Pictures []Picture `json:"pictures,omitempty"`
+	// Chip describes the document's chip. The portrait of an authentic one is among the pictures.
+	Chip *measurement.ChipReport `json:"chip,omitempty"`
 	// PicturesDeleted means that their retention period has ended.
 	PicturesDeleted bool         `json:"pictures_deleted,omitempty"`
 	Retakes         []Retake     `json:"retakes,omitempty"`

@@ -169,6 +169,13 @@ func (x *Session) identityBlocks() (blocks []document.Block) {
 		t := fieldTable(d.Fields)
 		blocks = append(blocks, facts(fact("Document type", words(d.Type)), code("Machine-readable zone", strings.Join(d.MRZ, "\n"))), t)
 	}
+	if x.Chip != nil {
+		t := table("", "Chip", "Finding")
+		for _, f := range wording.Chip(x.Chip) {
+			t.Rows = append(t.Rows, plain(f.Name, f.Value))
+		}
+		blocks = append(blocks, t)
+	}
 	if len(x.Corrections) > 0 {
 		t := table("", "Entered or corrected by", "Name", "Date of birth", "Document number")
 		for _, c := range x.Corrections {

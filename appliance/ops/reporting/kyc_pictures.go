@@ -49,7 +49,11 @@ func (s *Service) addPictures(ctx context.Context, c access.Caller, r *KYC) erro
 
 // loadPicture encodes a picture's pixels anew, so that no uploaded byte gets into a report.
 func (s *Service) loadPicture(ctx context.Context, c access.Caller, of string, p *Picture) error {
-	decoded, err := s.Pictures.Picture(ctx, c, of, p.ID)
+	which := p.ID
+	if p.Slot == state.SlotChip {
+		which = p.Slot
+	}
+	decoded, err := s.Pictures.Picture(ctx, c, of, which)
 	if isLasting(err) {
 		p.Omitted = unreadable
 		return nil

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/wording"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -101,6 +102,7 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 		}
 		Search *measurement.SearchResult `json:"likeness"`
 		Print  []measurement.PrintedField
+		Chip   *measurement.ChipReport
 	}
 	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, &detail); err != nil {
 		return records.DamagedError(err, "the result of session "+row.Id)
@@ -109,6 +111,11 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 		x.Document = &Document{Type: read.Type, Fields: nonNil(wording.CompareFields(read.Fields, detail.Print))}
 		if read.MRZ != nil {
 			x.Document.MRZ = read.MRZ.Lines
+		}
+	}
+	if x.Chip = detail.Chip; x.Chip != nil && x.Chip.Status == chip.Authentic {
+		if e := state.EvidenceIn(row, state.SlotChip); e != nil {
+			x.Pictures = append(x.Pictures, Picture{ID: e.Id, Slot: e.Slot, AddedAt: timeFromNs(e.AddedNs), StoredSHA256: e.Blob})
 		}
 	}
 	if x.FaceSearch = detail.Search; x.FaceSearch == nil {

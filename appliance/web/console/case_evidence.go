@@ -26,17 +26,17 @@ const maxSimilarFaces = 2
 // addEvidence adds the pictures and data of a case to the page, and returns the person who was screened. The
 // caller's purpose must be set.
 func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.Case) (*screenedPerson, error) {
-	p.Pictures = uncropped(pictureViews(s.Session, v.who.Purpose, 1), 1)
+	seen, err := v.loadResult(s.Id)
+	if err != nil {
+		return nil, err
+	}
+	p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(uncropped(pictureViews(s.Session, v.who.Purpose, 1), 1), s.Session, v.who.Purpose)
 	for _, e := range state.Pictures(c.Earlier) {
 		p.Earlier = append(p.Earlier, ui.Picture{Number: len(p.Pictures) + len(p.Earlier) + 1, Name: wording.Slot(e.Slot),
 			Note: "of " + timeFromNs(e.AddedNs).UTC().Format("2006-01-02 15:04 UTC"), Path: picturePath(s.Id, e.Id, v.who.Purpose)})
 	}
 	for _, d := range c.Before {
 		p.Before = append(p.Before, decisionView(d))
-	}
-	seen, err := v.loadResult(s.Id)
-	if err != nil {
-		return nil, err
 	}
 	p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
 	read := documentPerson(seen)
@@ -51,7 +51,8 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 		return nil, err
 	}
 	if own := applicant.ownPair(); own != nil {
-		p.Pairs = append(p.Pairs, *own)
+		p.Pairs = append(p.Pairs, applicant.withChip(*own, seen)...)
+		p.Pairs = p.Pairs[:min(len(p.Pairs), maxPairs)]
 	}
 	return read, nil
 }

@@ -75,6 +75,7 @@ func (v *requestContext) showSession() error {
 	}
 	if seen != nil {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
+		p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(p.Pictures, s.Session, p.Purpose)
 	}
 	return v.render("Session", p)
 }
@@ -85,6 +86,7 @@ type resultDetail struct {
 	Likeness       *measurement.SearchResult `json:"likeness"`
 	Customer       *records.Customer         `json:"monitored_customer"`
 	Print          []measurement.PrintedField
+	Chip           *measurement.ChipReport
 	Expected       measurement.ExpectedIdentity
 	EarlierSession string `json:"earlier_session"`
 }

@@ -60,6 +60,8 @@ func figures() []figure.Figure {
 		all = append(all, figure.Info(a.figure, "%", 1))
 	}
 	return append(all,
+		figure.Info("genuine_chips_assured", "%", 1),
+		figure.Goal("bad_chips_assured", "%", 1, "<=", 0),
 		figure.Info("liveness_samples_flagged", "%", 1),
 		figure.Goal("specimens_false_alarm", "%", 1, "<=", 5),
 		figure.Info("specimens_unconfirmed", "%", 1),
@@ -116,7 +118,7 @@ CPU time is that of a node with one worker, over honest customers that every pro
 	if err != nil {
 		return err
 	}
-	for _, part := range []func(context.Context, cast) error{e.untouched, e.forgeries, e.attacks, e.livenessSamples, e.specimens, e.cpu} {
+	for _, part := range []func(context.Context, cast) error{e.untouched, e.forgeries, e.attacks, e.chips, e.livenessSamples, e.specimens, e.cpu} {
 		if err := part(ctx, people); err != nil {
 			return err
 		}

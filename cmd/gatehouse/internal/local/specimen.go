@@ -20,7 +20,7 @@ import (
 
 func SpecimenCommand() cli.Command {
 	return cli.Command{
-		Name: "specimen", Args: "--portrait FILE --out FILE", Summary: "generate a synthetic document of the fictional state UTO",
+		Name: "specimen", Args: "--portrait FILE --out FILE [--chip DIR]", Summary: "generate a synthetic document of the fictional state UTO",
 		Manual: `
 Draws an identity document of Utopia (UTO) for tests and demonstrations. The document
 has an invented holder, printed text and an MRZ in OCR-B. Its photo is the largest face
@@ -28,7 +28,11 @@ in the --portrait picture. On the same day, the same seed draws the same documen
 --camera simulates a photograph of it: perspective, blur, noise, glare, shadow, JPEG
 compression.
 
-The file extension of --out selects the format: .png, .jpg or .jpeg.`,
+The file extension of --out selects the format: .png, .jpg or .jpeg.
+
+--chip also writes the files of a matching chip, signed under the test CSCA, which counts
+only where specimens are accepted. --chip-nonce writes the chip's response to a challenge
+into AA.bin; without --portrait and --out, it does so for a chip that was written earlier.`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			var s specimenFlags
 			fs.StringVar(&s.portrait, "portrait", "", "`FILE` with a picture of a face")
@@ -36,6 +40,8 @@ The file extension of --out selects the format: .png, .jpg or .jpeg.`,
 			fs.StringVar(&s.format, "format", "td3", "draw this MRZ `FORMAT`: td1, td2, td3, mrva or mrvb")
 			fs.Uint64Var(&s.seed, "seed", 1, "seed `N`, which determines the holder and the camera artefacts")
 			fs.BoolVar(&s.camera, "camera", false, "simulate a photograph of the document")
+			fs.StringVar(&s.chip.dir, "chip", "", "write the files of a matching chip to this `DIR`")
+			s.chip.defineNonce(fs, "let the chip answer this challenge of 16 `HEX` digits")
 			return s.run
 		},
 	}
@@ -45,6 +51,7 @@ type specimenFlags struct {
 	portrait, out, format string
 	seed                  uint64
 	camera                bool
+	chip                  chipFlags
 }
 
 type specimenResult struct {
@@ -52,6 +59,7 @@ type specimenResult struct {
 	Format mrz.Format `json:"format"`
 	Lines  []string   `json:"lines"`
 	Fields mrz.Fields `json:"fields"`
+	Chip   string     `json:"chip,omitempty"` // the directory
 }
 
 func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) error {
@@ -59,6 +67,12 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 	format, ok := formats[strings.ToLower(s.format)]
 	ext := strings.ToLower(filepath.Ext(s.out))
 	switch {
+	case s.chip.nonce != nil && s.chip.dir == "":
+		return fmt.Errorf("%w: --chip-nonce requires --chip DIR", cli.ErrUsage)
+	case s.chip.nonce != nil && s.portrait == "" && s.out == "" && len(args) == 0:
+		return s.answerNonce(c)
+	case s.chip.dir != "" && (format == mrz.MRVA || format == mrz.MRVB):
+		return fmt.Errorf("%w: a visa has no chip", cli.ErrUsage)
 	case s.portrait == "" || s.out == "" || len(args) > 0:
 		return fmt.Errorf("%w: requires --portrait FILE and --out FILE", cli.ErrUsage)
 	case !ok:
@@ -106,12 +120,34 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 	if err := cli.WriteFileAtomic(s.out, b.Bytes()); err != nil {
 		return err
 	}
+	if s.chip.dir != "" {
+		if err := s.chip.write(d.Lines, head); err != nil {
+			return err
+		}
+	}
 	if c.JSON || c.JSONL {
-		c.Print(specimenResult{s.out, d.Format, d.Lines, d.Fields})
+		c.Print(specimenResult{s.out, d.Format, d.Lines, d.Fields, s.chip.dir})
 		return nil
 	}
 	fmt.Fprintf(c.Out, "%s: %s of %s %s, %d×%d pixels\n  %s\n", s.out, d.Format, d.Fields.GivenNames, d.Fields.Surname,
 		page.Width, page.Height, strings.Join(d.Lines, "\n  "))
+	if s.chip.dir != "" {
+		fmt.Fprintf(c.Out, "%s: its chip, signed under the test CSCA\n", s.chip.dir)
+	}
+	return nil
+}
+
+// answerNonce lets a chip that was written earlier answer the nonce.
+func (s *specimenFlags) answerNonce(c *cli.Call) error {
+	file, err := s.chip.answer()
+	switch {
+	case err != nil:
+		return err
+	case c.JSON || c.JSONL:
+		c.Print(map[string]string{"chip": s.chip.dir, "response": file})
+	default:
+		fmt.Fprintf(c.Out, "%s: the chip's response to %x\n", file, s.chip.nonce)
+	}
 	return nil
 }
 

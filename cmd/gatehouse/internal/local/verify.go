@@ -18,7 +18,7 @@ import (
 func VerifyCommand() cli.Command {
 	return cli.Command{
 		Name: "verify", Summary: "verify a person from a document and a selfie",
-		Args: "--document FILE [--document-back FILE] --selfie FILE [--frame FILE…]",
+		Args: "--document FILE [--document-back FILE] --selfie FILE [--frame FILE…] [--chip DIR]",
 		Manual: `
 Reads the document's MRZ, compares the portrait with the selfie,
 checks liveness, and decides: accepted, review or rejected. Prints the decision with
@@ -48,11 +48,18 @@ conflicts, too few fields are confirmed, the holder is under 18, or the document
 visa. A low passive liveness score alone never causes a rejection. Note that no check of
 a picture can detect a good forgery.
 
+--chip names a directory with the files of the document's chip: EF.SOD, DG1 and DG2. If a
+CSCA in --trust certifies them and they agree with the pictured document, the selfie is
+compared with the chip's portrait and the assurance is "chip". With an unknown CSCA the
+document is checked visually. An altered chip leads to review. To exclude a cloned chip,
+add DG15, the --chip-nonce that you sent to the chip, and its --chip-response.
+
 ` + ExpectedManual + `
 
 A specimen is never accepted: the fictional state UTO, an overprint such as SPECIMEN,
 or an all-zero number. --accept-specimens or GATEHOUSE_ACCEPT_SPECIMENS=1 waives this
-one check, and the decision says so. 'gatehouse specimen' draws such documents.
+check and trusts the test CSCA, and the decision says so.
+'gatehouse specimen' draws such documents.
 
 Example:
   gatehouse verify --document passport.jpg --selfie selfie.jpg --json`,
@@ -63,6 +70,9 @@ Example:
 			fs.StringVar(&v.Document, "document", "", "`FILE` with a picture of the document's data page or front")
 			fs.StringVar(&v.Back, "document-back", "", "`FILE` with a picture of the document's back")
 			fs.StringVar(&v.Selfie, "selfie", "", "`FILE` with a picture of the person")
+			fs.StringVar(&v.chip.dir, "chip", "", "`DIR` with the files of the document's chip")
+			v.chip.defineNonce(fs, "the challenge for the chip's active authentication, as 16 `HEX` digits")
+			fs.StringVar(&v.chip.response, "chip-response", "", "`FILE` with the chip's response to the nonce (default: AA.bin in the chip's directory)")
 			fs.Func("frame", "`FILE` with another picture of the same capture; may be repeated", func(s string) error {
 				v.frames = append(v.frames, s)
 				return nil
@@ -76,6 +86,7 @@ type VerifyFiles struct {
 	Document, Back, Selfie string
 	frames                 []string
 	expected               ExpectedFlags
+	chip                   chipFlags
 }
 
 func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, fs *flag.FlagSet, args []string) error {
@@ -119,6 +130,10 @@ func (v *VerifyFiles) read(ctx context.Context) (in measurement.Evidence, err er
 	if in.Expected, err = v.expected.Read(time.Now()); err != nil {
 		return in, err
 	}
+	if in.Chip, err = v.chip.read(ctx); err != nil {
+		return in, err
+	}
+	in.Nonce = v.chip.nonce
 	for _, f := range []struct {
 		name string
 		to   *[]byte
@@ -175,6 +190,7 @@ func describeVerification(r *measurement.Result) string {
 		describeWithoutMRZ(&w, r.Document)
 	}
 	cli.DescribePrintedFields(&w, r.Print)
+	describeChip(&w, r.Chip)
 	w.WriteString("\nSignals:\n")
 	for _, s := range r.Signals {
 		cli.WriteRow(&w, s.Name, cli.FormatSignalValue(s), string(s.Status)+cli.FormatSignalNotes(s))

@@ -1,0 +1,111 @@
+package decisions
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/engine/chip"
+	"gatehouse/engine/chip/testissuer"
+	"gatehouse/engine/picture"
+	"gatehouse/engine/specimen"
+)
+
+// chipIssuers holds three issuers of one country. The trust store has the CSCAs of the first two.
+type chipIssuers struct{ trusted, revoked, unknown *testissuer.Issuer }
+
+// trustChipIssuers makes the issuers, and gives their anchors to the verifier.
+func (e *evaluation) trustChipIssuers() (is chipIssuers, err error) {
+	for seed, to := range map[string]**testissuer.Issuer{"trusted": &is.trusted, "revoked": &is.revoked, "unknown": &is.unknown} {
+		if *to, err = testissuer.New(testissuer.Options{Seed: seed}); err != nil {
+			return is, err
+		}
+	}
+	der, err := is.revoked.CRL(e.today.AddDate(0, 0, -1), e.today.AddDate(0, 0, 90), is.revoked.Signer)
+	if err != nil {
+		return is, err
+	}
+	crl, err := chip.ParseCRL(der)
+	anchors := chip.Anchors{CSCAs: []*chip.Certificate{is.trusted.CSCA, is.revoked.CSCA}, CRLs: []*chip.CRL{crl}}
+	e.verifier = e.verifier.WithTrust(measurement.Trust{CSCAs: anchors})
+	return is, err
+}
+
+// chips verifies genuine documents with their own chips, and with chips that must prove nothing.
+func (e *evaluation) chips(ctx context.Context, people cast) error {
+	is, err := e.trustChipIssuers()
+	if err != nil {
+		return err
+	}
+	var bad, proven int
+	for _, k := range []struct {
+		name, label              string
+		issuer                   *testissuer.Issuer
+		genuine, changed, others bool
+	}{
+		{name: "chip", label: "genuine", issuer: is.trusted, genuine: true},
+		{name: "chip-changed", label: "one changed byte", issuer: is.trusted, changed: true},
+		{name: "chip-unknown", label: "unknown signer", issuer: is.unknown},
+		{name: "chip-revoked", label: "revoked signer", issuer: is.revoked},
+		{name: "chip-other", label: "another person's DG2", issuer: is.trusted, others: true},
+	} {
+		submit := func(c *customer) (s sample, err error) {
+			portrait := c.document.Portrait
+			if k.others {
+				if portrait, err = people.at(c.number + 1).portrait(ctx); err != nil {
+					return s, err
+				}
+			}
+			if s, err = c.submitWithChip(k.issuer, portrait); err == nil && k.changed {
+				s.about += ": " + changeByte(s.Chip, c.number)
+			}
+			return s, err
+		}
+		rs, err := e.run(ctx, trial{k.name, e.drawn(), e.samples(people, submit), func(r *measurement.Result) bool { return provenByChip(r) != k.genuine }})
+		if err != nil {
+			return err
+		}
+		e.addDecisions("chip: "+k.label, rs, fmt.Sprintf("chip assurance: %d", rs.count(provenByChip)))
+		if k.genuine {
+			e.share("genuine_chips_assured", rs.count(provenByChip), len(rs))
+		} else {
+			bad, proven = bad+len(rs), proven+rs.count(provenByChip)
+		}
+	}
+	e.share("bad_chips_assured", proven, bad)
+	return nil
+}
+
+func provenByChip(r *measurement.Result) bool { return r.Assurance.Document == measurement.ChipCheck }
+
+// submitWithChip submits the genuine document with a chip that has its MRZ and a portrait.
+func (c *customer) submitWithChip(issuer *testissuer.Issuer, portrait *picture.Picture) (sample, error) {
+	drawn, err := specimen.Draw(c.document)
+	if err != nil {
+		return sample{}, err
+	}
+	s, err := c.present(drawn.Image)
+	if err != nil {
+		return s, err
+	}
+	const longSide = 531 // 45 mm at 300 dpi
+	jpeg, err := encode(portrait.FitWithin(longSide))
+	if err != nil {
+		return s, err
+	}
+	files, err := issuer.Issue(testissuer.Document{MRZ: drawn.Lines, Portrait: jpeg})
+	s.Chip = &files
+	return s, err
+}
+
+// changeByte changes a random byte of each of the chip's files in turn, and says which.
+func changeByte(f *chip.Files, number uint64) string {
+	names := slices.Sorted(maps.Keys(f.Data))
+	name, random := names[number%uint64(len(names))], rand.New(rand.NewPCG(number, 0))
+	at := random.IntN(len(f.Data[name]))
+	f.Data[name][at] ^= byte(1 + random.IntN(255))
+	return fmt.Sprintf("byte %d of %s", at, name)
+}
