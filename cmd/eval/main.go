@@ -42,6 +42,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
 
   accuracy   measure on the evaluation data; skipped where that is absent
   calibrate  fit the built-in packs' calibrations anew, and write them into cmd/assets
+  chips      verify genuine, altered and foreign chips, and count those that get chip assurance
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
   zones      read partly occluded and intact MRZs; half an hour
   barcodes   read PDF417 and QR symbols, beside zxing-cpp
@@ -162,6 +163,9 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"calibrate": func(ctx context.Context, r *figure.Report) error {
 			return faces.Calibrate(ctx, r, &faces.Corpus{Data: f.data, Fresh: f.fresh, Progress: r.Progress}, filepath.Join("cmd", "assets"))
 		},
+		"chips": func(ctx context.Context, r *figure.Report) error {
+			return decisions.RunChips(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Seed: f.seed, Failures: f.failures})
+		},
 		"decisions": func(ctx context.Context, r *figure.Report) error {
 			return decisions.Run(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Seed: f.seed, Failures: f.failures,
 				Program: f.binary, Release: f.release})
@@ -215,7 +219,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, decisions, peers, screening)")
+	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, chips, decisions, peers, screening)")
 	fs.StringVar(&f.only,
 		"only", "", "this `PART` alone: of accuracy faces, mrz or liveness; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
@@ -232,10 +236,10 @@ func (f *flags) set() *flag.FlagSet {
 		"search `N` rows instead of 100,000 and then 1,000,000 (gallery, graph), or fill a log of N events instead of 1,000,000 (audit), or hide "+
 			"a part of N MRZs instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue "+
 			"with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys), or verify N cases of each kind instead of 50 "+
-			"drawn ones and all people and specimens (decisions)")
-	fs.Uint64Var(&f.seed, "seed", 0, "invent other persons, by `N` (screening), or begin with case N (decisions)")
+			"drawn ones and all people and specimens (decisions) or 24 (chips)")
+	fs.Uint64Var(&f.seed, "seed", 0, "invent other persons, by `N` (screening), or begin with case N (chips, decisions)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
-	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (decisions)")
+	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions)")
 	fs.BoolVar(&f.long, "long", false, "all at 1,000,000 rows too: hours (gallery, graph); 10,000,000 events (audit)")
 	fs.StringVar(&f.cluster.Dir, "dir", filepath.Join(figure.BuildDir, "bench-cluster"),
 		"`DIR` for all data directories, on the disk that is to be measured (cluster)")

@@ -338,6 +338,8 @@ format: 1
 #   - {type: identity_card, issuers: [AUT, DEU]}
 # layouts:                      # of documents without an MRZ; try one with 'gatehouse document read --layout'
 #   - {name: service-card, type: identity_card, base: captions, titles: [Service card], fields: {number: {captions: [Badge]}}}
+# require_chip:                 # these go to review unless their chip proves them
+#   - {type: passport, issuers: [AUT]}
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority

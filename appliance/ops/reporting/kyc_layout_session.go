@@ -136,6 +136,9 @@ func (x *Session) pictureBlocks() []document.Block {
 	var all document.Pictures
 	for _, p := range x.Pictures {
 		one := document.Picture{Data: p.JPEG, Caption: wording.Slot(p.Slot), Note: formatTime(p.AddedAt)}
+		if p.Slot == state.SlotChip {
+			one.Caption = "Chip portrait"
+		}
 		if p.Replaced {
 			one.Caption += " (replaced)"
 		}

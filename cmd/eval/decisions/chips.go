@@ -1,6 +1,7 @@
 package decisions
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -8,11 +9,22 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/cmd/eval/figure"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 )
+
+// chipsPerKind covers every combination of format, camera and ghost portrait twice.
+const chipsPerKind = 24
+
+// RunChips counts how many genuine chips get the assurance "chip", and how many that must not.
+func RunChips(ctx context.Context, r *figure.Report, o Options) error {
+	o.Cases = cmp.Or(o.Cases, chipsPerKind)
+	declared := []figure.Figure{figure.Info("genuine_chips_assured", "%", 1), figure.Goal("bad_chips_assured", "%", 1, "<=", 0)}
+	return evaluate(ctx, r, o, declared, (*evaluation).chips)
+}
 
 // chipIssuers holds three issuers of one country. The trust store has the CSCAs of the first two.
 type chipIssuers struct{ trusted, revoked, unknown *testissuer.Issuer }
@@ -35,7 +47,18 @@ func (e *evaluation) trustChipIssuers() (is chipIssuers, err error) {
 }
 
 // chips verifies genuine documents with their own chips, and with chips that must prove nothing.
-func (e *evaluation) chips(ctx context.Context, people cast) error {
+func (e *evaluation) chips(ctx context.Context) error {
+	e.table = figure.Table{
+		Title: "Decisions with a chip",
+		Head:  []string{"chip", "n", "accepted", "asked again", "reviewed", "rejected", "finding"},
+		Note: `Whole verifications by the default rules, with the specimen check waived. Documents are drawn (TD3, TD1 and TD2; half of them
+photographed by a simulated camera) for people of the Face Research Lab London Set, whose neutral picture is printed and in DG2, and whose
+smiling one is the selfie. The chips come from the project's own test issuer. The changed byte is a random one of each file in turn.`,
+	}
+	people, err := e.london()
+	if err != nil {
+		return err
+	}
 	is, err := e.trustChipIssuers()
 	if err != nil {
 		return err
@@ -68,7 +91,7 @@ func (e *evaluation) chips(ctx context.Context, people cast) error {
 		if err != nil {
 			return err
 		}
-		e.addDecisions("chip: "+k.label, rs, fmt.Sprintf("chip assurance: %d", rs.count(provenByChip)))
+		e.addDecisions(k.label, rs, fmt.Sprintf("chip assurance: %d", rs.count(provenByChip)))
 		if k.genuine {
 			e.share("genuine_chips_assured", rs.count(provenByChip), len(rs))
 		} else {
@@ -76,6 +99,7 @@ func (e *evaluation) chips(ctx context.Context, people cast) error {
 		}
 	}
 	e.share("bad_chips_assured", proven, bad)
+	e.report.Table(e.table)
 	return nil
 }
 

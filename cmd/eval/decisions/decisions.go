@@ -60,8 +60,6 @@ func figures() []figure.Figure {
 		all = append(all, figure.Info(a.figure, "%", 1))
 	}
 	return append(all,
-		figure.Info("genuine_chips_assured", "%", 1),
-		figure.Goal("bad_chips_assured", "%", 1, "<=", 0),
 		figure.Info("liveness_samples_flagged", "%", 1),
 		figure.Goal("specimens_false_alarm", "%", 1, "<=", 5),
 		figure.Info("specimens_unconfirmed", "%", 1),
@@ -73,13 +71,18 @@ func figures() []figure.Figure {
 // Run verifies every case with the default rules and the specimen check waived,
 // and prints one table.
 func Run(ctx context.Context, r *figure.Report, o Options) error {
+	return evaluate(ctx, r, o, figures(), (*evaluation).measure)
+}
+
+// evaluate declares the figures, and measures them if the data is there.
+func evaluate(ctx context.Context, r *figure.Report, o Options, declared []figure.Figure, measure func(*evaluation, context.Context) error) error {
 	if o.Cases < 0 {
 		return fmt.Errorf("%w: --rows takes a positive number of cases", figure.ErrUsage)
 	}
 	if o.Release != "" && !exists(o.Release) {
 		return fmt.Errorf("%w: --release takes the program of an earlier release, and %s does not exist", figure.ErrUsage, o.Release)
 	}
-	r.Declare(figures()...)
+	r.Declare(declared...)
 	e := &evaluation{Options: o, report: r, today: time.Now()}
 	if !exists(e.path(londonDir)) {
 		fmt.Fprintf(r.Out, "%s is not in %s, so no decisions were measured; name the data's folder with --data.\n\n", londonDir, o.Data)
@@ -98,7 +101,7 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 	}
 	defer e.engine.Close()
 	e.verifier = measurement.New(e.engine, rules, time.Now).WithSpecimenWaiver()
-	return e.measure(ctx)
+	return measure(e, ctx)
 }
 
 func (e *evaluation) measure(ctx context.Context) error {
@@ -118,7 +121,7 @@ CPU time is that of a node with one worker, over honest customers that every pro
 	if err != nil {
 		return err
 	}
-	for _, part := range []func(context.Context, cast) error{e.untouched, e.forgeries, e.attacks, e.chips, e.livenessSamples, e.specimens, e.cpu} {
+	for _, part := range []func(context.Context, cast) error{e.untouched, e.forgeries, e.attacks, e.livenessSamples, e.specimens, e.cpu} {
 		if err := part(ctx, people); err != nil {
 			return err
 		}
