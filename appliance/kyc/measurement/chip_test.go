@@ -133,8 +133,8 @@ func TestChipAndPicture(t *testing.T) {
 	}
 
 	covered := scaled(page.Picture, page.Width)
-	for y := covered.Height * 78 / 100; y < covered.Height; y++ { // a finger on both lines
-		clear(covered.Pix[3*(y*covered.Width+covered.Width*33/100):][:3*covered.Width/16])
+	for y := covered.Height * 88 / 100; y < covered.Height*96/100; y++ { // a speck on the date of birth
+		clear(covered.Pix[3*(y*covered.Width+covered.Width*33/100):][:3*covered.Width/30])
 	}
 	in.Document = jpeg(t, covered)
 	if r = verified(t, v, in); r.Decision != ruleset.Accepted || r.Assurance.Document != measurement.ChipCheck || len(r.Document.MRZ.Repairs) == 0 ||

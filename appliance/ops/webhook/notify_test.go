@@ -77,6 +77,21 @@ func TestBody(t *testing.T) {
 	}
 }
 
+func TestBodyHasTheChipsAssurance(t *testing.T) {
+	w := found(t)
+	r := receive(t, ok)
+	n := w.notifier()
+	h := w.add(n, r.URL, state.EventDecided)
+	run(t, n)
+	w.submitted("ses_1")
+	w.do(command.Type_COMPLETE, audit.DecisionMake, &command.Complete{Session: "ses_1", Attempt: 1, Outcome: state.Rejected,
+		Result: &command.Result{Session: "ses_1", Summary: []byte("sealed"), Detail: []byte("sealed")}, Assurance: "chip", CloningExcluded: true})
+	w.settled(h)
+	if all := r.all(); len(all) != 1 || !strings.HasSuffix(string(all[0].body), `"assurance":{"document":"chip","cloning_excluded":true}}}`) {
+		t.Errorf("%+v", all)
+	}
+}
+
 // A failed delivery is retried before the session's later events, and blocks no other session.
 func TestOrderOfASession(t *testing.T) {
 	w := found(t)

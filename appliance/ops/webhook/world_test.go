@@ -111,23 +111,31 @@ func found(t testing.TB) *world {
 	return w
 }
 
-// session adds a session that needs another picture, fails, and is erased: three events.
-func (w *world) session(id string) {
+func (w *world) picture(id, slot string, n int) {
+	w.t.Helper()
+	what := fmt.Sprint(id, slot, n)
+	w.do(command.Type_ADD_EVIDENCE, audit.SessionEvidenceAdd, &command.AddEvidence{Session: id,
+		Evidence: &command.Evidence{Id: "evd_" + what, Slot: slot, Blob: fmt.Sprintf("%x", sum(what)), Request: sum(what)}})
+}
+
+// submitted adds a session that waits for its verification.
+func (w *world) submitted(id string) {
 	w.t.Helper()
 	now := time.Now().UnixNano()
 	w.do(command.Type_CREATE_SESSION, audit.SessionCreate, &command.CreateSession{
 		Session: &command.Session{Id: id, Tenant: bank, Kind: "identity", CreatedNs: now, ExpiresNs: now + int64(time.Hour), TtlNs: int64(time.Hour)},
 		Subject: &command.Subject{Id: "sub_" + id, Tenant: bank, Key: []byte("wrapped"), CreatedNs: now}})
-	picture := func(slot string, n int) {
-		what := fmt.Sprint(id, slot, n)
-		w.do(command.Type_ADD_EVIDENCE, audit.SessionEvidenceAdd, &command.AddEvidence{Session: id,
-			Evidence: &command.Evidence{Id: "evd_" + what, Slot: slot, Blob: fmt.Sprintf("%x", sum(what)), Request: sum(what)}})
-	}
-	picture("document_front", 1)
-	picture("selfie", 1)
+	w.picture(id, "document_front", 1)
+	w.picture(id, "selfie", 1)
 	w.do(command.Type_SUBMIT, audit.SessionSubmit, &command.Submit{Session: id, Node: "nod_a"})
+}
+
+// session adds a session that needs another picture, fails, and is erased: three events.
+func (w *world) session(id string) {
+	w.t.Helper()
+	w.submitted(id)
 	w.do(command.Type_RETURN, audit.SessionReturn, &command.Return{Session: id, Attempt: 1, Slot: "selfie", Reason: "blurred"})
-	picture("selfie", 2)
+	w.picture(id, "selfie", 2)
 	w.do(command.Type_SUBMIT, audit.SessionSubmit, &command.Submit{Session: id, Node: "nod_a"})
 	w.do(command.Type_FAIL, audit.SessionFail, &command.Fail{Session: id, Attempt: 2, Reason: "x"})
 	w.do(command.Type_ERASE_SUBJECT, audit.SubjectEraseRestrict, &command.EraseSubject{Subject: "sub_" + id, Reason: "x"})

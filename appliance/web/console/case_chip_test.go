@@ -1,0 +1,60 @@
+package console_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+)
+
+// A reviewer sees what is wrong with a chip, on the case page and in the report. The branch does not.
+func TestCaseShowsTheChip(t *testing.T) {
+	n := shared.Node(t)
+	home := n.Tenant(t)
+	branch, staff := home.Key(t, access.Operator), home.Key(t, access.Compliance)
+	id := branch.Filled(t)
+	branch.PutChip(t, id, appliancetest.Answered(t, appliancetest.Chip(t), "0102030405060708")).Want(t, 200)
+	path := "/v1/sessions/" + id
+	a := branch.Decided(t, branch.Do(t, "POST", path+"/submit?wait=30s", nil))
+	result := branch.Do(t, "GET", path+"/result", nil, "Purpose: verification").Want(t, 200).Body
+	if a.Text(t, "state") != "review" || bytes.Contains(a.Body, []byte("document.chip")) || bytes.Contains(result, []byte(`"chip"`)) {
+		t.Errorf("the branch sees %s\n%s", a.Body, result)
+	}
+	if r := staff.Do(t, "GET", path+"/result", nil, "Purpose: review").Want(t, 200); r.Text(t, "chip.clone") != "suspected" {
+		t.Errorf("staff see %s", r.Body)
+	}
+	if !slices.ContainsFunc(home.Leaves(t), func(l appliancetest.Leaf) bool { return l.Data["document.chip.original"] == "failed 0" }) {
+		t.Error("the audit log lacks the failed check")
+	}
+
+	at, p := "/console/cases/"+a.Text(t, "case"), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	page, portrait := p.get(t, at).want(t, 200).page, "/console/sessions/"+id+"/pictures/chip?purpose=review"
+	for _, text := range []string{"Suspected: wrong response", "Chip is not a copy", "Chip and print", portrait} {
+		if !strings.Contains(page, text) {
+			t.Errorf("the page lacks %q", text)
+		}
+	}
+	p.get(t, portrait, "Sec-Fetch-Dest: image", "Sec-Fetch-Site: same-origin").want(t, 200)
+
+	var report struct {
+		Sessions []struct {
+			Chip     struct{ Status string }
+			Pictures []struct {
+				Slot string
+				JPEG []byte
+			}
+		}
+	}
+	if err := json.Unmarshal(staff.Do(t, "GET", path+"/report", nil, "Purpose: review").Want(t, 200).Body, &report); err != nil {
+		t.Fatal(err)
+	}
+	x := report.Sessions[0]
+	if last := x.Pictures[len(x.Pictures)-1]; x.Chip.Status != "authentic" || last.Slot != "chip" || len(last.JPEG) == 0 {
+		t.Errorf("the report has the status %q, and %d bytes of %s", x.Chip.Status, len(last.JPEG), last.Slot)
+	}
+}
