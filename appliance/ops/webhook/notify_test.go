@@ -14,6 +14,8 @@ import (
 
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/webhook"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/store/testwait"
 )
