@@ -446,6 +446,7 @@ func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 			Print          *[]api.PrintedField
 			Expected       *api.ExpectedIdentity
 			EarlierSession *string                `json:"earlier_session"`
+			Chip           *api.ChipReport        `json:"chip"`
 			Customer       *api.MonitoredCustomer `json:"monitored_customer"`
 		}{}
 		if err := json.Unmarshal(b, &kept); err != nil {
@@ -467,7 +468,7 @@ func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 		if x.Decision != nil {
 			out.NotScreened = ptrOrNil(x.Decision.NotScreened())
 		}
-		out.Print, out.Expected, out.EarlierSession = kept.Print, kept.Expected, kept.EarlierSession
+		out.Print, out.Chip, out.Expected, out.EarlierSession = kept.Print, kept.Chip, kept.Expected, kept.EarlierSession
 		if out.MonitoredCustomer = kept.Customer; kept.Customer != nil {
 			out.Document, out.Face = map[string]any{}, map[string]any{}
 		}
