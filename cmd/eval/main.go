@@ -171,7 +171,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 				Program: f.binary, Release: f.release})
 		},
 		"zones": func(ctx context.Context, r *figure.Report) error {
-			return accuracy.MRZs(ctx, r, accuracy.MRZOptions{Count: f.rows, Quick: f.quick, Verbose: f.verbose})
+			return accuracy.MRZs(ctx, r, accuracy.MRZOptions{Count: f.rows, Seed: int(f.seed), Quick: f.quick, Verbose: f.verbose})
 		},
 		"barcodes": func(ctx context.Context, r *figure.Report) error { return barcodes.Run(ctx, r, f.data) },
 		"speed":    func(ctx context.Context, r *figure.Report) error { return speed.Run(ctx, r, f.binary) },

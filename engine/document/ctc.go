@@ -2,6 +2,8 @@ package document
 
 import (
 	"math"
+	"slices"
+	"strings"
 
 	"gatehouse/engine/document/mrz"
 )
@@ -10,6 +12,7 @@ import (
 const (
 	probabilityFloor = 1e-5 // lower values are model noise
 	repeatPenalty    = -2.0 // in nats, for equal neighbours with no blank between them
+	spareFiller      = 0.01 // probability that a filler of a line that is too long is dropped
 	impossibleScore  = -1e9
 )
 
@@ -143,6 +146,34 @@ func (e emission) decode(grammar []mrz.Set) (d decodedLine, ok bool) {
 		chars, next = next, chars
 	}
 	return e.backtrack(grammar, chars[n-1][:], blanks[n-1], fromChar, fromBlank)
+}
+
+// withSpareFillers returns the emission of a line that is printed with one or two characters more than n, in
+// which the end of the longest run of fillers is the cheapest to drop. Otherwise decode may drop any character.
+func (e emission) withSpareFillers(n int) emission {
+	const filler, maxSurplus, minRun = mrz.Symbols, 2, 3
+	text, _ := e.decodeGreedy()
+	surplus := len(text) - n
+	if surplus <= 0 || surplus > maxSurplus {
+		return e
+	}
+	run, end := minRun+surplus-1, 0
+	for k := range len(text) {
+		if length := k + 1 - len(strings.TrimRight(text[:k+1], "<")); length > run {
+			run, end = length, k+1
+		}
+	}
+	out, count, last := slices.Clone(e), 0, 0
+	for t := range e {
+		best := argmaxExcept(e[t][:], -1)
+		if best != 0 && best != last {
+			count++
+		}
+		if last = best; best == filler && count > end-surplus && count <= end {
+			out[t][0] = max(out[t][0], spareFiller)
+		}
+	}
+	return out
 }
 
 // transition is a Viterbi transition into a state.

@@ -287,7 +287,39 @@ func (c *candidate) verifyGlyphs(p *picture.Picture) *candidate {
 			best = other
 		}
 	}
+	if len(best.Hidden) > 0 && best.Format == c.Format && c.isInOtherTypeface(lines) {
+		own := *c
+		own.Trusted, own.Irregular = false, true
+		best.unverified = &own
+	}
 	return best
+}
+
+// isInOtherTypeface reports whether the recogniser is sure of every letter and digit, while most of them match
+// OCR-B only roughly. Single poor matches then say nothing about damage.
+func (c *candidate) isInOtherTypeface(lines []matchedLine) bool {
+	const sure, likeOCRB = 0.8, 0.9
+	rough, all := 0, 0
+	for i, l := range lines {
+		for k, like := range l.correlations {
+			char := mrz.Index(c.read[i].text[k])
+			if c.read[i].text[k] == '<' {
+				continue
+			}
+			if c.read[i].alternatives[k][char] < sure && mrz.Alphabet[char] != '0' && mrz.Alphabet[char] != 'O' {
+				return false
+			}
+			if all++; like[char] < likeOCRB {
+				rough++
+			}
+		}
+		for k := range l.correlations {
+			if top, _ := l.bestChar(k, ^mrz.Set(0)); top < l.minVisible && l.occlusion(k) != mrz.Unclear {
+				return false
+			}
+		}
+	}
+	return 2*rough > all
 }
 
 // misfits counts the characters that are hidden or that the grammar does not expect.

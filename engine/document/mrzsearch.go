@@ -1,6 +1,7 @@
 package document
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -36,6 +37,8 @@ type candidate struct {
 	read          []decodedLine
 	glyphsChecked bool // verifyGlyphs has run
 	gridFound     bool // the characters fit a fixed-pitch grid
+	// unverified is the recogniser's own reading, if it was sure of an MRZ that is not printed in OCR-B.
+	unverified *candidate
 	// mirrored is true if the MRZ was found in the picture's mirror image.
 	mirrored bool
 }
@@ -155,7 +158,11 @@ func (r *Reader) findMRZ(ctx context.Context, o *detections) (*candidate, error)
 		}
 	}
 	if s.best != nil && len(s.best.Hidden) > 0 {
-		return r.rereadWithoutInk(ctx, p, s.best)
+		best, err := r.rereadWithoutInk(ctx, p, s.best)
+		if len(best.Hidden) > 0 {
+			best = cmp.Or(s.best.unverified, best)
+		}
+		return best, err
 	}
 	return s.best, nil
 }
@@ -332,7 +339,7 @@ func decodeAs(f mrz.Format, es []emission) *candidate {
 	read := make([]decodedLine, len(es))
 	score := 0.0
 	for i, e := range es {
-		d, ok := e.decode(f.Grammar(i))
+		d, ok := e.withSpareFillers(n).decode(f.Grammar(i))
 		if !ok {
 			return nil
 		}

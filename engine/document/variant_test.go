@@ -65,6 +65,14 @@ func TestNationalVariants(t *testing.T) {
 	}
 }
 
+// Some specimens and early documents are printed with a filler too many.
+func TestLineThatIsTooLong(t *testing.T) {
+	d := read(t, typeset(t, "I<UTOD231458907<<<<<<<<<<<<<<<<", "7408122F1204159UTO<<<<<<<<<<<6", "ERIKSSON<<ANNA<MARIA<<<<<<<<<<<<"))
+	if d.MRZ == nil || !d.MRZ.Valid || d.MRZ.Fields.Number != "D23145890" || d.MRZ.Fields.Surname != "ERIKSSON" {
+		t.Errorf("read %+v", d.MRZ)
+	}
+}
+
 func TestLicenceLine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("nothing here is concurrent")

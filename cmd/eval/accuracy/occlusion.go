@@ -27,6 +27,7 @@ const (
 // MRZOptions configures an MRZ run.
 type MRZOptions struct {
 	Count   int  // number of partly occluded MRZs; 0 for the number that the goal needs
+	Seed    int  // skips so many specimens
 	Quick   bool // a tenth of them
 	Verbose bool // print every misread line
 }
@@ -75,7 +76,7 @@ func MRZs(ctx context.Context, r *figure.Report, o MRZOptions) error {
 			return nil
 		})
 	}
-	hidden, err := read("occluded MRZs", firstHidden, n, true)
+	hidden, err := read("occluded MRZs", firstHidden+o.Seed, n, true)
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func MRZs(ctx context.Context, r *figure.Report, o MRZOptions) error {
 	r.Measure("zone_hidden_trusted", float64(all.trusted))
 	r.Measure("zone_hidden_named", float64(all.named)/float64(max(all.lost, 1)))
 
-	plain, err := read("intact MRZs", 0, whole, false)
+	plain, err := read("intact MRZs", o.Seed, whole, false)
 	if err != nil {
 		return err
 	}

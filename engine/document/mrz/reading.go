@@ -27,7 +27,8 @@ type Reading struct {
 	// unlikely to give another known code.
 	Listed bool `json:"-"`
 	// Unexpected counts the clear characters that the format's grammar does not allow. Irregular is true if one
-	// of them is more likely a misprint or an OCR error than an issuer's own convention.
+	// of them is more likely a misprint or an OCR error than an issuer's own convention, or if the
+	// typeface is not OCR-B.
 	Unexpected int    `json:"-"`
 	Irregular  bool   `json:"-"`
 	Fields     Fields `json:"fields"`
