@@ -20,8 +20,9 @@ func DocumentCommand() cli.Command {
 	return cli.Command{
 		Name: "document read", Args: "FILE…", Summary: "read identity documents: MRZ and printed text",
 		Manual: `
-Finds and reads the MRZ (machine-readable zone: TD1, TD2, TD3, MRV-A, MRV-B, and French
-identity cards issued until 2021). Prints its lines, fields and check digits, and every
+Finds and reads the MRZ (machine-readable zone: TD1, TD2, TD3, MRV-A, MRV-B, French
+identity cards issued until 2021, Russian internal passports, and the single line of a
+driving licence). Prints its lines, fields and check digits, and every
 repaired character with the reason. A character that cannot be seen is shown as ? and is
 never guessed. "valid" means that all check digits are correct. "trusted" means that the
 recogniser was also certain of the characters that no check digit covers, or that the
