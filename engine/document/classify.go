@@ -90,8 +90,8 @@ func (r *Reader) readLayout(ctx context.Context, s *side, own []*layout.Layout) 
 	s.Type = typeByWords(sheet.texts())
 	read := r.layouts.Read(sheet.uprightLines(), own, s.today)
 	switch {
-	case (s.Type == Passport || s.Type == Visa) && read.Type == "":
-		// These always have an MRZ, which a better picture will show.
+	case (s.Type == Passport || s.Type == Visa) && read.Type == "" && !slices.ContainsFunc(sheet.texts(), namesCard):
+		// Except for a passport card, these have their MRZ on the same page, and a better picture will show it.
 		read = layout.Reading{Outcome: layout.UnknownLayout}
 	case len(read.Fields) > 0:
 		if err := sheet.rereadDoubtfulValues(ctx); err != nil {
@@ -107,4 +107,10 @@ func (r *Reader) readLayout(ctx context.Context, s *side, own []*layout.Layout) 
 		s.Text[i].Text = read.Mask(t.Text)
 	}
 	return read, nil
+}
+
+func namesCard(t Text) bool {
+	return slices.ContainsFunc(strings.Fields(mrz.Transliterate(strings.ReplaceAll(t.Text, "/", " "))), func(w string) bool {
+		return strings.HasSuffix(w, "CARD") || w == "CARTE"
+	})
 }

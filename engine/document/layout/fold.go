@@ -72,8 +72,10 @@ func countFunc(text string, is func(rune) bool) (n int) {
 	return n
 }
 
-// slashes are the letters that OCR reads for the slash between two languages.
-const slashes = "IL1"
+// isSlash reports whether byte i of the key may be the slash between two languages, misread as a letter.
+func (f folded) isSlash(i int) bool {
+	return i+1 < len(f.key) && strings.IndexByte("IL1", f.key[i]) >= 0 && f.to[i] == f.from[i+1]
+}
 
 // tolerance returns how many OCR errors a phrase of n letters may have. A short one would match names.
 func tolerance(n int) int {
@@ -90,7 +92,7 @@ func (f folded) match(phrase string, at int) (end, errs int) {
 	text := f.key[at:min(len(f.key), at+len(phrase)+limit)]
 	endsWord := func(i int) bool {
 		const unmistakable = 10 // letters
-		return f.starts[i] || len(phrase) >= unmistakable || len(phrase) > 3 && strings.IndexByte(slashes, f.key[i]) >= 0 && f.starts[i+1] && i+1 < len(f.key)
+		return f.starts[i] || len(phrase) >= unmistakable || len(phrase) > 3 && f.isSlash(i) && f.starts[i+1]
 	}
 	if strings.HasPrefix(text, phrase) && endsWord(at+len(phrase)) {
 		return at + len(phrase), 0

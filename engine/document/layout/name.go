@@ -113,10 +113,32 @@ func (p *page) acrossCaption(s *segment, direction float64) *segment {
 		return nil
 	}
 	o := p.stacked(between, direction, maxBelow)
-	if o == nil || math.Abs(o.left()-s.left()) > s.height() || math.Abs(o.height()/s.height()-1) > 0.3 || isInCapitals(o.text()) != isInCapitals(s.text()) {
+	if o == nil || !isSameStyle(o, s) {
 		return nil
 	}
 	return o
+}
+
+// isSameStyle reports whether two texts are aligned and alike in size and case.
+func isSameStyle(a, b *segment) bool {
+	return math.Abs(a.left()-b.left()) < maxIndent*a.height() && math.Abs(a.height()/b.height()-1) < 0.35 && isInCapitals(a.text()) == isInCapitals(b.text())
+}
+
+// latinLine returns the line below s if it repeats in Latin script the name that s has in Cyrillic or Greek. The
+// recogniser reads those scripts as the Latin letters that look like them, or not at all.
+func (p *page) latinLine(s *segment, field string) *segment {
+	const lookAlikes = "ABCEHIKMNOPRTXY"
+	if !isName(field) || s.isMark() || field == Surname && !p.hasMark(GivenNames) {
+		return nil
+	}
+	next := p.nextLine(s, 1, maxLeading)
+	if next == nil || len(p.candidates(next, field)) == 0 || math.Abs((next.right()-next.left())/(s.right()-s.left())-1) > 0.35 {
+		return nil
+	}
+	if len(p.candidates(s, field)) > 0 && (!s.line.isUnsure() || strings.Trim(fold(s.text()).key, lookAlikes) != "") {
+		return nil
+	}
+	return next
 }
 
 // takeNamesAbove takes the one or two lines above an anchor as the holder's name.
@@ -144,11 +166,11 @@ func (p *page) takeNamesAbove(anchor *segment, reach float64) {
 			return
 		}
 		p.takeName(fullName, names[len(names)-1])
-	case len(names) == 1 && p.names != "", strings.Contains(strings.TrimRight(names[0].text(), ", "), ",") && p.names != "":
-		p.takeName(fullName, names[0])
-	case len(names) == 2:
+	case len(names) > 1 && isSameStyle(names[0], names[1]) && (len(names) == 2 || !isSameStyle(names[1], names[2])):
 		p.takeName(GivenNames, names[0])
 		p.takeName(Surname, names[1])
+	case p.names != "" && len(strings.Fields(strings.ReplaceAll(names[0].text(), ",", " "))) > 1 && (len(names) == 1 || !isSameStyle(names[0], names[1])):
+		p.takeName(fullName, names[0])
 	}
 }
 

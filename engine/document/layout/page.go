@@ -1,6 +1,7 @@
 package layout
 
 import (
+	"cmp"
 	"math"
 	"regexp"
 	"slices"
@@ -116,7 +117,7 @@ func (p *page) valueOf(mark *segment) (candidate, bool) {
 	var beside, below []candidate
 	var besideGap, belowGap float64
 	if s := p.neighbour(mark, 1); s != nil && !p.belongsToOther(s, mark, p.stacked(s, -1, maxLeading)) {
-		beside, besideGap = p.candidates(s, mark.field), s.left()-mark.right()
+		beside, besideGap = p.candidates(cmp.Or(p.latinLine(s, mark.field), s), mark.field), s.left()-mark.right()
 		// Small letters that follow a caption without a colon may be its translation.
 		doubtful := isName(mark.field) && !mark.isLabel && !isInCapitals(s.text()) && !strings.Contains(s.line.Text, ":") && !strings.Contains(mark.line.Text, ":")
 		if doubtful {
@@ -126,7 +127,12 @@ func (p *page) valueOf(mark *segment) (candidate, bool) {
 		}
 	}
 	if s, last := p.textBelow(mark); s != nil && !p.belongsToOther(s, mark, p.neighbour(s, -1)) {
-		below, belowGap = p.candidates(s, mark.field), s.line.Y-last.line.Y-last.height()
+		below, belowGap = p.candidates(cmp.Or(p.latinLine(s, mark.field), s), mark.field), s.line.Y-last.line.Y-last.height()
+	}
+	// Text far to the right is another column if the mark has text of its own below it, even illegible text.
+	if s := p.stacked(mark, 1, maxBelow); s != nil && !s.isMark() && !mark.isLabel && len(beside) > 0 && beside[0].in.left()-mark.right() > 6*mark.height() &&
+		s.height() > 1.15*mark.height() {
+		beside = nil
 	}
 	switch {
 	case len(beside) > 0 && (len(below) == 0 || mark.isLabel || besideGap < belowGap+mark.height()):
@@ -171,4 +177,5 @@ func (p *page) nextLine(s *segment, direction, reach float64) *segment {
 	return o
 }
 
+func isDate(field string) bool { return field == Birth || field == Expiry || field == Issued }
 func isName(field string) bool { return field == Surname || field == GivenNames || field == fullName }

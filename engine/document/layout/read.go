@@ -78,6 +78,9 @@ func (p *page) read() Reading {
 		case isName(field):
 			c.Value.Value = strings.Join(strings.FieldsFunc(c.Value.Value, func(r rune) bool { return strings.ContainsRune(" ,.", r) }), " ")
 		case field == Number:
+			if p.patterns[Number] == nil && len(p.labels) == 0 {
+				c.Value.Value = repairZeros(c.Value.Value)
+			}
 			c.Value.Value, c.Printed = r.Mask(c.Value.Value), r.Mask(c.Printed)
 		}
 		r.Fields[field] = c.Value
@@ -188,8 +191,11 @@ func (p *page) findUnmarkedNumber() {
 			}
 		}
 	}
-	// A document with a caption for its own number is not identified by the personal number.
-	if c, ok := p.found[personalNumber]; ok && p.found[Number].in == nil && !p.hasMark(Number) && len(p.labels) == 0 {
+	// A document that may have a number of its own is not identified by the personal number.
+	rival := slices.ContainsFunc(p.segments, func(s *segment) bool {
+		return s.owner == nil && s != p.found[personalNumber].in && len(p.candidates(s, Number)) > 0 && countFunc(s.text(), unicode.IsDigit) > 6
+	})
+	if c, ok := p.found[personalNumber]; ok && p.found[Number].in == nil && !p.hasMark(Number) && !rival && len(p.labels) == 0 {
 		c.Unsure = true
 		p.found[Number] = c
 	}

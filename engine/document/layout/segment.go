@@ -91,7 +91,7 @@ func (s *segment) absorb(next *segment) bool {
 	case !s.isMark() || next.isLabel:
 		return false
 	case s.isLabel: // A caption says more than the number in front of it, which differs between countries.
-		if next.field != fullName || s.field != Surname && s.field != GivenNames {
+		if (next.field != fullName || !isName(s.field)) && (next.field != personalNumber || s.field != Number) {
 			s.field = next.field
 		}
 	case s.field == fullName && (next.field == Surname || next.field == GivenNames || next.field == other && s.isJoinedTo(next)):
@@ -148,14 +148,18 @@ func (r *rules) findCaptions(l *Line) []*segment {
 	var found []*segment
 	after := 0 // the end of the last caption in f.key
 	for at := 0; at < len(f.key); at++ {
-		follows := at == after || after > 0 && at == after+1 && strings.IndexByte(slashes, f.key[after]) >= 0
-		if !f.starts[at] && !follows {
+		follows := at == after || after > 0 && at == after+1 && f.isSlash(after)
+		endsLabel := at > 0 && f.key[at-1] == '4' && f.to[at-1] == f.from[at] && strings.IndexByte("abcde", l.Text[f.from[at]]) >= 0
+		if !f.starts[at] && !follows || endsLabel {
 			continue
 		}
 		var best caption
 		bestEnd, bestWorth := 0, 0
 		for _, c := range r.captions {
 			end, errs := f.match(c.key, at)
+			if end == 0 && at == 0 && isJoinedAbbreviation(c, f.key) {
+				end = len(c.key)
+			}
 			if end == 0 || errs > 0 && (len(c.key) < 9 && !follows && !isAfterSeparator(l.Text[:f.from[at]]) || lacksNo(c.key, f.key[at:end])) {
 				continue
 			}
@@ -184,6 +188,12 @@ func (r *rules) findCaptions(l *Line) []*segment {
 	return found
 }
 
+// isJoinedAbbreviation reports whether a line starts with a caption such as LN, after which OCR lost the space.
+func isJoinedAbbreviation(c caption, line string) bool {
+	return len(c.key) == 2 && strings.HasPrefix(line, c.key) && !strings.ContainsAny(c.key, "AEIOUY") &&
+		(isName(c.field) || c.field == Number && countFunc(line, unicode.IsDigit) > 4)
+}
+
 // lacksNo reports whether a caption ends in "No" and the text does not. "Identity card" is a title.
 func lacksNo(key, text string) bool {
 	return strings.Contains(key[len(key)-2:], "N") && !strings.Contains(text[len(text)-2:], "N") && len(text) < len(key)
@@ -200,7 +210,7 @@ func (s *segment) isCaptionInContext(n int, leads bool) bool {
 	last, _ := utf8.DecodeLastRuneInString(before)
 	first, _ := utf8.DecodeRuneInString(strings.TrimLeft(after, " ."))
 	switch {
-	case n <= 3 && after != "" && (isDigit(after[0]) || after[0] == '-') && s.field != Birth && s.field != Expiry && s.field != Issued:
+	case n <= 3 && after != "" && (isDigit(after[0]) || after[0] == '-') && !isDate(s.field) && s.text() != "DL" && s.text() != "DLN":
 		return false // the letters of a number, such as ID1234567
 	case leads, n >= 8, first == ':', strings.ContainsRune(separators, first), strings.ContainsRune(separators+"])", last):
 		return true

@@ -102,6 +102,17 @@ func (p *page) findNumbers(text string, pattern *regexp.Regexp) (found []printed
 	return found
 }
 
+// zeroAsLetter matches the letters O that follow a digit, unless they are part of a suffix of letters.
+var zeroAsLetter = regexp.MustCompile(`\d[A-Z]?O+[A-Z]?\d|\dO+$|\d[A-Z]OO$`)
+
+// repairZeros replaces O among the digits of a card's number, where issuers avoid that letter.
+func repairZeros(number string) string {
+	for zeroAsLetter.MatchString(number) {
+		number = zeroAsLetter.ReplaceAllStringFunc(number, func(s string) string { return strings.ReplaceAll(s, "O", "0") })
+	}
+	return number
+}
+
 // sexOf returns M, F or X if the text starts with a word for it. Of several languages the last counts, which is
 // English or French: M is a woman in Spanish.
 func (p *page) sexOf(text string) string {
@@ -128,6 +139,9 @@ var (
 
 // nameOf returns a text as a name in capitals, or "" if it cannot be one.
 func (p *page) nameOf(text string) string {
+	if before, latin, ok := strings.Cut(text, "/"); ok && isInCapitals(latin) && len(before) > 2 && len(latin) > 2 { // two scripts
+		text = latin
+	}
 	text = strings.TrimRight(text[len(namePrefix.FindString(text)):], " *:-")
 	words := strings.Fields(norm.NFC.String(text))
 	capitals, small := countFunc(text, unicode.IsUpper), countFunc(text, unicode.IsLower)

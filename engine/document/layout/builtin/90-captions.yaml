@@ -50,7 +50,7 @@ fields:
     captions: [Personal No, Personal number, Personal code, Personal ID number, ID No, ID number, Identity No, Identity number, Identification number,
       National ID No, National No, National Register N°, NIN, Numéro personnel, N° registre national, Nationalregisternr., Rijksregisternr., DNI, NUIP, RUN,
       CURP, Cédula, CPF, Registro geral, N° ID civil, Codice fiscale, BSN, PESEL, Numer PESEL, Rodné číslo, EMŠO, OIB, JMB, JMBG, CNP, Nr. personal, Numri personal,
-      Personnummer, Fødselsnummer, Henkilötunnus, Kennitala, Isikukood, Personas kods, Asmens kodas, T.C. Kimlik No, Số, Số định danh cá nhân, PCN]
+      Personnummer, Fødselsnummer, Henkilötunnus, Kennitala, Isikukood, Personas kods, Asmens kodas, T.C. Kimlik No, Số / No, Số định danh cá nhân, PCN]
   sex:
     captions: [Sex, Gender, Sexe, Geschlecht, Sexo, Sesso, Geslacht, Płeć, Pohlaví, Pohlavie, Spol, Pol, Nem, Gjinia, Kön, Kjønn, Sukupuoli, Kyn, Sugu, Dzimums,
       Lytis, Cinsiyeti, Jenis kelamin, Jantina, Giới tính, Kasarian]
