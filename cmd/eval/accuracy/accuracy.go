@@ -39,7 +39,7 @@ type evaluation struct {
 
 // part measures one thing on one folder of the data.
 type part struct {
-	kind    string // faces, mrz or liveness
+	kind    string // faces, mrz, print or liveness
 	needs   string // subfolder of the data
 	figures []figure.Figure
 	run     func(*evaluation, context.Context) error
@@ -60,6 +60,7 @@ func parts() []part {
 		{"mrz", mrzSpecimensDir, mrzSpecimenFigures(), (*evaluation).mrzSpecimens},
 		{"mrz", linesDir, lineFigures(), (*evaluation).lines},
 		{"mrz", photographsDir, stressFigures(), (*evaluation).stress},
+		{"print", mrzSpecimensDir, printFigures(), (*evaluation).printSpecimens},
 		{"liveness", livenessDir, nil, (*evaluation).liveness},
 	}
 }
@@ -67,7 +68,7 @@ func parts() []part {
 // Options configures a run.
 type Options struct {
 	Data    string // the folder of the evaluation data
-	Only    string // faces, mrz or liveness; "": all
+	Only    string // faces, mrz, print or liveness; "": all
 	Doc     string // a Markdown file for the tables; "": none
 	Fresh   bool   // recompute all templates
 	Verbose bool   // print every misread line
@@ -78,7 +79,7 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 	todo := slices.DeleteFunc(parts(), func(p part) bool { return o.Only != "" && p.kind != o.Only })
 	switch {
 	case len(todo) == 0:
-		return fmt.Errorf("%w: --only takes faces, mrz or liveness", figure.ErrUsage)
+		return fmt.Errorf("%w: --only takes faces, mrz, print or liveness", figure.ErrUsage)
 	case o.Only != "" && o.Doc != "":
 		return fmt.Errorf("%w: --doc needs all parts, --only leaves some out", figure.ErrUsage)
 	}

@@ -160,7 +160,8 @@ func (r *rules) findCaptions(l *Line) []*segment {
 			if end == 0 && at == 0 && isJoinedAbbreviation(c, f.key) {
 				end = len(c.key)
 			}
-			if end == 0 || errs > 0 && (len(c.key) < 9 && !follows && !isAfterSeparator(l.Text[:f.from[at]]) || lacksNo(c.key, f.key[at:end])) {
+			amidText := len(c.key) < 9 && !follows && !isAfterSeparator(l.Text[:f.from[at]])
+			if end == 0 || errs > 0 && (amidText || isDigit(f.key[at]) || lacksNo(c.key, f.key[at:end])) {
 				continue
 			}
 			worth := 2*len(c.key) - 5*errs
