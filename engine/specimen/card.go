@@ -104,7 +104,7 @@ func DrawCard(card Card, o Options) (*Specimen, error) {
 	if card == TableCard {
 		f.Surname, f.GivenNames, f.Expiry = f.GivenNames+" "+f.Surname, "", mrz.Date{}
 	}
-	return &Specimen{Image: fromImage(c.img), Fields: f, PortraitBox: pixelRect(l.portrait)}, nil
+	return &Specimen{Image: fromImage(c.img), Fields: f, Lines: []string{}, PortraitBox: pixelRect(l.portrait)}, nil
 }
 
 // cardHolder returns the fields to print, with the centuries of their dates.

@@ -2,10 +2,12 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -30,6 +32,9 @@ compression.
 
 The file extension of --out selects the format: .png, .jpg or .jpeg.
 
+--type draws the front of a document without an MRZ instead: eu-licence, us-licence,
+plain-licence, bilingual-card, spanish-card, polish-card or table-card.
+
 --chip also writes the files of a matching chip, signed under the test CSCA, which counts
 only where specimens are accepted. --chip-nonce writes the chip's response to a challenge
 into AA.bin; without --portrait and --out, it does so for a chip that was written earlier.`,
@@ -38,6 +43,7 @@ into AA.bin; without --portrait and --out, it does so for a chip that was writte
 			fs.StringVar(&s.portrait, "portrait", "", "`FILE` with a picture of a face")
 			fs.StringVar(&s.out, "out", "", "write the document to this `FILE`")
 			fs.StringVar(&s.format, "format", "td3", "draw this MRZ `FORMAT`: td1, td2, td3, mrva or mrvb")
+			fs.StringVar(&s.card, "type", "", "draw this `CARD` without an MRZ, such as eu-licence")
 			fs.Uint64Var(&s.seed, "seed", 1, "seed `N`, which determines the holder and the camera artefacts")
 			fs.BoolVar(&s.camera, "camera", false, "simulate a photograph of the document")
 			fs.StringVar(&s.chip.dir, "chip", "", "write the files of a matching chip to this `DIR`")
@@ -49,6 +55,7 @@ into AA.bin; without --portrait and --out, it does so for a chip that was writte
 
 type specimenFlags struct {
 	portrait, out, format string
+	card                  string
 	seed                  uint64
 	camera                bool
 	chip                  chipFlags
@@ -73,6 +80,10 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 		return s.answerNonce(c)
 	case s.chip.dir != "" && (format == mrz.MRVA || format == mrz.MRVB):
 		return fmt.Errorf("%w: a visa has no chip", cli.ErrUsage)
+	case s.card != "" && !slices.Contains(specimen.Cards(), specimen.Card(s.card)):
+		return fmt.Errorf("%w: unknown type %q; choose one of %s", cli.ErrUsage, s.card, specimen.Cards())
+	case s.card != "" && (s.chip.dir != "" || format != mrz.TD3):
+		return fmt.Errorf("%w: a card of --type has no MRZ and no chip; leave out --format and --chip", cli.ErrUsage)
 	case s.portrait == "" || s.out == "" || len(args) > 0:
 		return fmt.Errorf("%w: requires --portrait FILE and --out FILE", cli.ErrUsage)
 	case !ok:
@@ -97,7 +108,7 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 	if err != nil {
 		return err
 	}
-	d, err := specimen.Draw(specimen.Options{Format: format, Seed: s.seed, Portrait: head, Today: time.Now(), Font: font})
+	d, err := s.draw(specimen.Options{Format: format, Seed: s.seed, Portrait: head, Today: time.Now(), Font: font})
 	if err != nil {
 		return err
 	}
@@ -129,12 +140,22 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 		c.Print(specimenResult{s.out, d.Format, d.Lines, d.Fields, s.chip.dir})
 		return nil
 	}
-	fmt.Fprintf(c.Out, "%s: %s of %s %s, %d×%d pixels\n  %s\n", s.out, d.Format, d.Fields.GivenNames, d.Fields.Surname,
-		page.Width, page.Height, strings.Join(d.Lines, "\n  "))
+	fmt.Fprintf(c.Out, "%s: %s of %s, %d×%d pixels\n", s.out, cmp.Or(s.card, string(d.Format)),
+		strings.TrimSpace(d.Fields.GivenNames+" "+d.Fields.Surname), page.Width, page.Height)
+	for _, line := range d.Lines {
+		fmt.Fprintf(c.Out, "  %s\n", line)
+	}
 	if s.chip.dir != "" {
 		fmt.Fprintf(c.Out, "%s: its chip, signed under the test CSCA\n", s.chip.dir)
 	}
 	return nil
+}
+
+func (s *specimenFlags) draw(o specimen.Options) (*specimen.Specimen, error) {
+	if s.card != "" {
+		return specimen.DrawCard(specimen.Card(s.card), o)
+	}
+	return specimen.Draw(o)
 }
 
 // answerNonce lets a chip that was written earlier answer the nonce.
