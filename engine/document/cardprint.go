@@ -61,7 +61,7 @@ func (r *Reader) findCardOverprint(ctx context.Context, sides []*side, main *sid
 	if main.Identity() == nil || len(main.sheets) == 0 || len(main.sheets[0].lines) == 0 {
 		return nil
 	}
-	c := &printCheck{r: r, d: main.Document, main: main, sides: sides, viz: main.sheets[0].cardZone()}
+	c := &printCheck{r: r, d: main.Document, main: main, sides: sides, viz: main.sheets[0].cardArea()}
 	main.Print = &PrintCheckResult{Legible: true}
 	err := c.findOverprint(ctx)
 	if main.Print.Overprint == "" {
@@ -70,8 +70,8 @@ func (r *Reader) findCardOverprint(ctx context.Context, sides []*side, main *sid
 	return err
 }
 
-// cardZone returns the area of a card, assuming that its lines of text span nearly the width of an ID-1 card.
-func (s *sheet) cardZone() visualZone {
+// cardArea returns the area of a card, assuming that its lines of text span nearly the width of an ID-1 card.
+func (s *sheet) cardArea() visualZone {
 	const textWidth, maxHeight = 78, 160 // millimetres
 	left, top, right, bottom := math.Inf(1), math.Inf(1), math.Inf(-1), math.Inf(-1)
 	down := s.right.normal()

@@ -31,7 +31,8 @@ func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 		if readsAge.MatchString(c.When) || slices.ContainsFunc(c.signals, func(name string) bool {
 			return failed(name) && slices.Contains([]string{Dates, Unexpired, MinimumAge, ExpectedBirth, SameIdentity}, name)
 		}) {
-			e := explanation{Reason: "document.printed_date", Text: reason.Text + "; the date may be misread, so compare it with the picture", Escalate: reason.Escalate}
+			e := explanation{Reason: "document.printed_date", Text: reason.Text + "; the date may be misread, so compare it with the picture",
+				Escalate: reason.Escalate}
 			held[i] = r.newReason(e, reason.Rule, reason.Signal, Review)
 		}
 	}
