@@ -29,6 +29,7 @@ const (
 	DeviceFailed        Kind = "device_failed"
 	ListStale           Kind = "list_stale"
 	ListOutdated        Kind = "list_outdated"
+	TrustStale          Kind = "trust_stale"
 	ErasureLate         Kind = "erasure_late"
 
 	CommandFault       Kind = "command_fault"
@@ -62,7 +63,7 @@ func AnomalyKinds() []Kind {
 func Kinds() []Kind {
 	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
-		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded}
+		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale}
 }
 
 // Alarm reports that an alarm was raised or cleared.
@@ -126,6 +127,9 @@ func (k Kind) Description() string {
 	case TaskParked:
 		return "A scheduled task, such as an expiry or the rest of an erasure, ran into a defect in this release's rules. It is retried daily; " +
 			"all other tasks continue. A parked erasure is not complete."
+	case TrustStale:
+		return "A master list or a CRL in a trust store is stale, or UIDAI's certificates have expired. New documents may not be recognised, and " +
+			"a recently revoked signer is still trusted."
 	case ApproversRelated:
 		return "Within the last day, a four-eyes approval was given by two new credentials that the same person created. That is normal for a new " +
 			"team, but one person could hold both."
@@ -214,6 +218,8 @@ func (k Kind) Advice() string {
 	case TaskParked:
 		return "If 'gatehouse cluster status' offers it, run 'gatehouse cluster finalise': it repairs known defects and retries the task at once. " +
 			"Otherwise send the vendor a support bundle, and tell your data protection officer if an erasure is named."
+	case TrustStale:
+		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them."
 	case ApproversRelated:
 		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such " +
 			"pairs in its settings."

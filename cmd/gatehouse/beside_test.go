@@ -138,6 +138,8 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
 	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
+	v.done(state.Malformed, v.tenant, commands.Type_PROPOSE_TRUST, &commands.ProposeTrust{})
+	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_TRUST, &commands.SettleTrust{})
 	v.done(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})
 	v.done(state.Malformed, v.tenant, commands.Type_CONTROL_RESCREENING, &commands.ControlRescreening{})
 	v.done(state.Malformed, v.tenant, commands.Type_ADVANCE_RESCREENING, &commands.AdvanceRescreening{})

@@ -203,6 +203,10 @@ const (
 	ProviderTest  Action = "tenant.provider.test"
 	TenantSuspend Action = "tenant.suspend"
 
+	TrustApprove Action = "trust.approve"
+	TrustPropose Action = "trust.propose"
+	TrustReject  Action = "trust.reject"
+
 	UpgradeInstall  Action = "upgrade.install"
 	UpgradeRollback Action = "upgrade.rollback"
 
@@ -384,6 +388,9 @@ var actionDescriptions = []actionDescription{
 	{action: TenantDelete, text: "a tenant was deleted and its key destroyed"},
 	{action: ProviderTest, text: "the settings of an identity provider were tried", since: 5},
 	{action: TenantSuspend, text: "a tenant was suspended"},
+	{action: TrustApprove, text: "a change of the trust store was approved by a second person", since: 5},
+	{action: TrustPropose, text: "a change of the trust store was proposed", since: 5},
+	{action: TrustReject, text: "a proposed change of the trust store was rejected", since: 5},
 	{action: UpgradeInstall, text: "a version of the program was installed"},
 	{action: UpgradeRollback, text: "an earlier version of the program was installed again"},
 	{action: UserChange, text: "a user's roles or ways to sign in were changed"},

@@ -41,7 +41,7 @@ func (a Action) Category() Category {
 		{"config.", CategorySettings}, {"rules.", CategorySettings}, {"list.", CategorySettings}, {"model.", CategorySettings}, {"tenant.", CategorySettings},
 		{"user.", CategorySettings}, {"client.", CategorySettings}, {"webhook.", CategorySettings}, {"setup.", CategorySettings},
 		{"cluster.", CategorySettings}, {"connector.change", CategorySettings}, {"connector.test", CategorySettings},
-		{"node.member.", CategorySettings}, {"upgrade.", CategorySettings},
+		{"node.member.", CategorySettings}, {"upgrade.", CategorySettings}, {"trust.", CategorySettings},
 		{"key.", CategoryKeys}, {"seal.", CategoryKeys},
 	} {
 		if strings.HasPrefix(string(a), f.prefix) {

@@ -105,6 +105,8 @@ const (
 	Type_SET_BRANCH              Type = 153 // the label under which a client's sessions are counted
 	Type_SET_QUOTA               Type = 92  // how much a tenant may use
 	Type_SET_TARIFF              Type = 157 // the prices from which a tenant's costs are estimated
+	Type_PROPOSE_TRUST           Type = 170 // a new version of a tenant's trust store awaits approval
+	Type_SETTLE_TRUST            Type = 171 // somebody else has approved it, or it is dropped
 	Type_IMPORT_PACK             Type = 100 // starts a model migration
 	Type_CHANGE_MODELS           Type = 101 // one step of it
 	Type_RECOMPUTE_TEMPLATES     Type = 104 // some stored faces get the template that they lack
@@ -193,6 +195,8 @@ var (
 		153: "SET_BRANCH",
 		92:  "SET_QUOTA",
 		157: "SET_TARIFF",
+		170: "PROPOSE_TRUST",
+		171: "SETTLE_TRUST",
 		100: "IMPORT_PACK",
 		101: "CHANGE_MODELS",
 		104: "RECOMPUTE_TEMPLATES",
@@ -278,6 +282,8 @@ var (
 		"SET_BRANCH":              153,
 		"SET_QUOTA":               92,
 		"SET_TARIFF":              157,
+		"PROPOSE_TRUST":           170,
+		"SETTLE_TRUST":            171,
 		"IMPORT_PACK":             100,
 		"CHANGE_MODELS":           101,
 		"RECOMPUTE_TEMPLATES":     104,
@@ -4396,6 +4402,227 @@ func (x *SetQuota) GetQuota() *Quota {
 	return nil
 }
 
+type ProposeTrust struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       *TrustVersion          `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	Subject       *Subject               `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"` // new; its key encrypts the blob
+	Against       string                 `protobuf:"bytes,3,opt,name=against,proto3" json:"against,omitempty"` // the version that was changed: the pending one, else the active one
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProposeTrust) Reset() {
+	*x = ProposeTrust{}
+	mi := &file_command_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProposeTrust) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProposeTrust) ProtoMessage() {}
+
+func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
+func (*ProposeTrust) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *ProposeTrust) GetVersion() *TrustVersion {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *ProposeTrust) GetSubject() *Subject {
+	if x != nil {
+		return x.Subject
+	}
+	return nil
+}
+
+func (x *ProposeTrust) GetAgainst() string {
+	if x != nil {
+		return x.Against
+	}
+	return ""
+}
+
+type SettleTrust struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Version       string                 `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
+	Approve       bool                   `protobuf:"varint,2,opt,name=approve,proto3" json:"approve,omitempty"` // else it is dropped
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleTrust) Reset() {
+	*x = SettleTrust{}
+	mi := &file_command_proto_msgTypes[66]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleTrust) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleTrust) ProtoMessage() {}
+
+func (x *SettleTrust) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[66]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
+func (*SettleTrust) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{66}
+}
+
+func (x *SettleTrust) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
+}
+
+func (x *SettleTrust) GetApprove() bool {
+	if x != nil {
+		return x.Approve
+	}
+	return false
+}
+
+// TrustVersion is the whole content of a trust store at one time.
+type TrustVersion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Blob          string                 `protobuf:"bytes,2,opt,name=blob,proto3" json:"blob,omitempty"`
+	StaleNs       int64                  `protobuf:"varint,3,opt,name=stale_ns,json=staleNs,proto3" json:"stale_ns,omitempty"` // when its first item becomes stale; 0: never
+	StaleItem     string                 `protobuf:"bytes,4,opt,name=stale_item,json=staleItem,proto3" json:"stale_item,omitempty"`
+	Subject       string                 `protobuf:"bytes,5,opt,name=subject,proto3" json:"subject,omitempty"` // this and what follows is set by the state
+	By            *Actor                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
+	AtNs          int64                  `protobuf:"varint,7,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	ApprovedBy    *Actor                 `protobuf:"bytes,8,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	ApprovedNs    int64                  `protobuf:"varint,9,opt,name=approved_ns,json=approvedNs,proto3" json:"approved_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrustVersion) Reset() {
+	*x = TrustVersion{}
+	mi := &file_command_proto_msgTypes[67]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrustVersion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrustVersion) ProtoMessage() {}
+
+func (x *TrustVersion) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[67]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
+func (*TrustVersion) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{67}
+}
+
+func (x *TrustVersion) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *TrustVersion) GetBlob() string {
+	if x != nil {
+		return x.Blob
+	}
+	return ""
+}
+
+func (x *TrustVersion) GetStaleNs() int64 {
+	if x != nil {
+		return x.StaleNs
+	}
+	return 0
+}
+
+func (x *TrustVersion) GetStaleItem() string {
+	if x != nil {
+		return x.StaleItem
+	}
+	return ""
+}
+
+func (x *TrustVersion) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *TrustVersion) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *TrustVersion) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *TrustVersion) GetApprovedBy() *Actor {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return nil
+}
+
+func (x *TrustVersion) GetApprovedNs() int64 {
+	if x != nil {
+		return x.ApprovedNs
+	}
+	return 0
+}
+
 type SetTariff struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tariff        *Tariff                `protobuf:"bytes,1,opt,name=tariff,proto3" json:"tariff,omitempty"`
@@ -4405,7 +4632,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4417,7 +4644,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4430,7 +4657,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -4455,7 +4682,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4467,7 +4694,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4480,7 +4707,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -4537,7 +4764,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4549,7 +4776,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4562,7 +4789,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ImportList) GetList() string {
@@ -4603,7 +4830,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4615,7 +4842,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4628,7 +4855,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ActivateList) GetList() string {
@@ -4657,7 +4884,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4669,7 +4896,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4682,7 +4909,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *UndoList) GetList() string {
@@ -4722,7 +4949,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4961,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4974,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RemoveList) GetList() string {
@@ -4779,7 +5006,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4791,7 +5018,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4804,7 +5031,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -4910,7 +5137,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4922,7 +5149,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4935,7 +5162,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -4977,7 +5204,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4989,7 +5216,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5002,7 +5229,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *EntryRef) GetList() string {
@@ -5031,7 +5258,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5043,7 +5270,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5056,7 +5283,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -5107,7 +5334,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5119,7 +5346,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5132,7 +5359,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -5233,7 +5460,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5245,7 +5472,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5258,7 +5485,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -5359,7 +5586,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5371,7 +5598,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5384,7 +5611,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -5434,7 +5661,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5446,7 +5673,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5459,7 +5686,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *AlertCount) GetList() string {
@@ -5502,7 +5729,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5514,7 +5741,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5527,7 +5754,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -5577,7 +5804,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5589,7 +5816,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5602,7 +5829,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -5688,7 +5915,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5700,7 +5927,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5713,7 +5940,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -5756,7 +5983,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5768,7 +5995,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5781,7 +6008,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -5821,7 +6048,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5833,7 +6060,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5846,7 +6073,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -5865,7 +6092,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5877,7 +6104,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5890,7 +6117,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -5911,7 +6138,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5923,7 +6150,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5936,7 +6163,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -5970,7 +6197,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5982,7 +6209,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5995,7 +6222,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -6021,7 +6248,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6033,7 +6260,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6046,7 +6273,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -6066,7 +6293,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6078,7 +6305,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6091,7 +6318,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -6116,7 +6343,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6128,7 +6355,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6141,7 +6368,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 type Reseal struct {
@@ -6153,7 +6380,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6165,7 +6392,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6178,7 +6405,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -6201,7 +6428,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6213,7 +6440,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6226,7 +6453,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Resealed) GetTable() string {
@@ -6275,7 +6502,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6287,7 +6514,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6300,7 +6527,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -6377,13 +6604,15 @@ type Tenant struct {
 	SameCreatorNs int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"` // time of the last four-eyes approval by two new credentials with one creator; set by the state
 	Connectors    []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                               // set by the state
 	Tariff        *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                       // set by the state
+	Trust         *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                        // the active version of its trust store; set by the state
+	TrustWaiting  *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`      // set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6395,7 +6624,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6408,7 +6637,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *Tenant) GetId() string {
@@ -6474,6 +6703,20 @@ func (x *Tenant) GetTariff() *Tariff {
 	return nil
 }
 
+func (x *Tenant) GetTrust() *TrustVersion {
+	if x != nil {
+		return x.Trust
+	}
+	return nil
+}
+
+func (x *Tenant) GetTrustWaiting() *TrustVersion {
+	if x != nil {
+		return x.TrustWaiting
+	}
+	return nil
+}
+
 type Client struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -6496,7 +6739,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6508,7 +6751,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6521,7 +6764,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *Client) GetId() string {
@@ -6626,7 +6869,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6638,7 +6881,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6651,7 +6894,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Issuer) GetId() string {
@@ -6691,7 +6934,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6703,7 +6946,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6716,7 +6959,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Subject) GetId() string {
@@ -6836,7 +7079,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6848,7 +7091,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6861,7 +7104,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -6932,7 +7175,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6944,7 +7187,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6957,7 +7200,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Shards) GetTenant() string {
@@ -6992,7 +7235,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7004,7 +7247,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7017,7 +7260,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Wiped) GetNode() string {
@@ -7045,7 +7288,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7057,7 +7300,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7070,7 +7313,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -7136,7 +7379,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7148,7 +7391,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7161,7 +7404,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Session) GetId() string {
@@ -7422,7 +7665,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7434,7 +7677,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7447,7 +7690,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Evidence) GetId() string {
@@ -7546,7 +7789,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7558,7 +7801,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7571,7 +7814,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Result) GetSession() string {
@@ -7618,7 +7861,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7630,7 +7873,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7643,7 +7886,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Template) GetSession() string {
@@ -7715,7 +7958,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7727,7 +7970,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7740,7 +7983,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -7781,7 +8024,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7793,7 +8036,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7806,7 +8049,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -7844,7 +8087,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7856,7 +8099,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7869,7 +8112,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -7948,7 +8191,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7960,7 +8203,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7973,7 +8216,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -8017,7 +8260,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8029,7 +8272,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8042,7 +8285,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -8091,7 +8334,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8103,7 +8346,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8116,7 +8359,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Embedding) GetModel() string {
@@ -8149,7 +8392,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8161,7 +8404,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8174,7 +8417,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *ModelPack) GetName() string {
@@ -8237,7 +8480,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8249,7 +8492,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8262,7 +8505,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -8297,7 +8540,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8309,7 +8552,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8322,7 +8565,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -8396,7 +8639,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8408,7 +8651,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8421,7 +8664,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -8479,7 +8722,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8491,7 +8734,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8504,7 +8747,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -8555,7 +8798,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8567,7 +8810,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8580,7 +8823,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -8674,7 +8917,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8686,7 +8929,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8699,7 +8942,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -8747,7 +8990,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8759,7 +9002,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8772,7 +9015,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *TrialCount) GetName() string {
@@ -8804,7 +9047,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8816,7 +9059,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8829,7 +9072,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Trial) GetPair() string {
@@ -8889,7 +9132,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8901,7 +9144,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8914,7 +9157,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Enrolment) GetList() string {
@@ -8975,7 +9218,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8987,7 +9230,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9000,7 +9243,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Blocked) GetId() string {
@@ -9066,7 +9309,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9078,7 +9321,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9091,7 +9334,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -9153,7 +9396,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9165,7 +9408,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9178,7 +9421,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -9235,7 +9478,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9247,7 +9490,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9260,7 +9503,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -9299,7 +9542,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9311,7 +9554,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9324,7 +9567,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -9374,7 +9617,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9386,7 +9629,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9399,7 +9642,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -9429,7 +9672,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9441,7 +9684,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9454,7 +9697,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Invitation) GetId() string {
@@ -9505,7 +9748,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9517,7 +9760,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9530,7 +9773,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Member) GetId() string {
@@ -9631,7 +9874,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9643,7 +9886,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9656,7 +9899,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Webhook) GetId() string {
@@ -9745,7 +9988,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9757,7 +10000,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9770,7 +10013,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -9790,7 +10033,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9802,7 +10045,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9815,7 +10058,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -9855,7 +10098,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9867,7 +10110,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9880,7 +10123,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Notice) GetId() string {
@@ -9989,7 +10232,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10001,7 +10244,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10014,7 +10257,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -10073,7 +10316,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10085,7 +10328,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10098,7 +10341,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -10157,7 +10400,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10169,7 +10412,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10182,7 +10425,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Case) GetTenant() string {
@@ -10333,7 +10576,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10345,7 +10588,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10358,7 +10601,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Step) GetAction() string {
@@ -10456,7 +10699,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10468,7 +10711,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10481,7 +10724,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -10521,7 +10764,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10533,7 +10776,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10546,7 +10789,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *User) GetId() string {
@@ -10661,7 +10904,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10673,7 +10916,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10686,7 +10929,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Login) GetAuthn() string {
@@ -10745,7 +10988,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10757,7 +11000,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10770,7 +11013,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Provider) GetTenant() string {
@@ -10868,7 +11111,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10880,7 +11123,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10893,7 +11136,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Group) GetName() string {
@@ -10922,7 +11165,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10934,7 +11177,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10947,7 +11190,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -10987,7 +11230,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10999,7 +11242,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11012,7 +11255,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Backup) GetTarget() string {
@@ -11076,7 +11319,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11088,7 +11331,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11101,7 +11344,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -11127,7 +11370,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11139,7 +11382,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11152,7 +11395,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -11174,7 +11417,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11186,7 +11429,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11199,7 +11442,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -11236,7 +11479,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11248,7 +11491,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11261,7 +11504,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -11301,7 +11544,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11313,7 +11556,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11326,7 +11569,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -11387,7 +11630,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11399,7 +11642,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11412,7 +11655,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -11431,7 +11674,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11443,7 +11686,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11456,7 +11699,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -11482,7 +11725,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11494,7 +11737,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11507,7 +11750,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Hold) GetTenant() string {
@@ -11570,7 +11813,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11582,7 +11825,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11595,7 +11838,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -11642,7 +11885,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11654,7 +11897,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11667,7 +11910,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Policy) GetTenant() string {
@@ -11774,7 +12017,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11786,7 +12029,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11799,7 +12042,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Connector) GetName() string {
@@ -11841,7 +12084,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11853,7 +12096,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11866,7 +12109,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -11895,7 +12138,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11907,7 +12150,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11920,7 +12163,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -11962,7 +12205,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11974,7 +12217,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11987,7 +12230,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -12068,7 +12311,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12080,7 +12323,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12093,7 +12336,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -12152,7 +12395,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12164,7 +12407,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12177,7 +12420,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -12229,7 +12472,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12241,7 +12484,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12254,7 +12497,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Quota) GetTenant() string {
@@ -12305,7 +12548,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12317,7 +12560,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12330,7 +12573,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -12381,7 +12624,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12393,7 +12636,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12406,7 +12649,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *List) GetTenant() string {
@@ -12497,7 +12740,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12509,7 +12752,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12522,7 +12765,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -12550,7 +12793,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12562,7 +12805,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12575,7 +12818,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -12609,7 +12852,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12621,7 +12864,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12634,7 +12877,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -12711,7 +12954,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12723,7 +12966,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12736,7 +12979,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Raised) GetSession() string {
@@ -12812,7 +13055,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12824,7 +13067,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12837,7 +13080,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -12879,7 +13122,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12891,7 +13134,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12904,7 +13147,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ListVersion) GetId() string {
@@ -13080,7 +13323,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13092,7 +13335,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13105,7 +13348,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ListFile) GetName() string {
@@ -13155,7 +13398,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13167,7 +13410,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13180,7 +13423,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -13619,7 +13862,27 @@ const file_command_proto_rawDesc = "" +
 	"\x06change\x18\x02 \x01(\x04R\x06change\x12\x18\n" +
 	"\aapprove\x18\x03 \x01(\bR\aapprove\":\n" +
 	"\bSetQuota\x12.\n" +
-	"\x05quota\x18\x01 \x01(\v2\x18.gatehouse.command.QuotaR\x05quota\">\n" +
+	"\x05quota\x18\x01 \x01(\v2\x18.gatehouse.command.QuotaR\x05quota\"\x99\x01\n" +
+	"\fProposeTrust\x129\n" +
+	"\aversion\x18\x01 \x01(\v2\x1f.gatehouse.command.TrustVersionR\aversion\x124\n" +
+	"\asubject\x18\x02 \x01(\v2\x1a.gatehouse.command.SubjectR\asubject\x12\x18\n" +
+	"\aagainst\x18\x03 \x01(\tR\aagainst\"A\n" +
+	"\vSettleTrust\x12\x18\n" +
+	"\aversion\x18\x01 \x01(\tR\aversion\x12\x18\n" +
+	"\aapprove\x18\x02 \x01(\bR\aapprove\"\xa1\x02\n" +
+	"\fTrustVersion\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04blob\x18\x02 \x01(\tR\x04blob\x12\x19\n" +
+	"\bstale_ns\x18\x03 \x01(\x03R\astaleNs\x12\x1d\n" +
+	"\n" +
+	"stale_item\x18\x04 \x01(\tR\tstaleItem\x12\x18\n" +
+	"\asubject\x18\x05 \x01(\tR\asubject\x12(\n" +
+	"\x02by\x18\x06 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
+	"\x05at_ns\x18\a \x01(\x03R\x04atNs\x129\n" +
+	"\vapproved_by\x18\b \x01(\v2\x18.gatehouse.command.ActorR\n" +
+	"approvedBy\x12\x1f\n" +
+	"\vapproved_ns\x18\t \x01(\x03R\n" +
+	"approvedNs\">\n" +
 	"\tSetTariff\x121\n" +
 	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"\xe1\x01\n" +
 	"\x06Tariff\x12\x1a\n" +
@@ -13778,7 +14041,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xa8\x02\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xa5\x03\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -13791,7 +14054,9 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"connectors\x18A \x03(\v2#.gatehouse.command.ConnectorSecretsR\n" +
 	"connectors\x121\n" +
-	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"\xa6\x03\n" +
+	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\x125\n" +
+	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
+	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\xa6\x03\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -14424,7 +14689,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xd4\x18\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xa6\x19\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -14521,7 +14786,9 @@ const file_command_proto_rawDesc = "" +
 	"SET_BRANCH\x10\x99\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetBranch\x12\x1f\n" +
 	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12\"\n" +
 	"\n" +
-	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12'\n" +
+	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12(\n" +
+	"\rPROPOSE_TRUST\x10\xaa\x01\x1a\x14\x88\xb5\x18\x05\x92\xb5\x18\fProposeTrust\x12&\n" +
+	"\fSETTLE_TRUST\x10\xab\x01\x1a\x13\x88\xb5\x18\x05\x92\xb5\x18\vSettleTrust\x12'\n" +
 	"\vIMPORT_PACK\x10d\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\n" +
 	"ImportPack\x98\xb5\x18\x01\x12+\n" +
 	"\rCHANGE_MODELS\x10e\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\fChangeModels\x98\xb5\x18\x01\x123\n" +
@@ -14549,7 +14816,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 176)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 179)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -14617,268 +14884,277 @@ var file_command_proto_goTypes = []any{
 	(*ChangePolicy)(nil),                  // 63: gatehouse.command.ChangePolicy
 	(*SettlePolicy)(nil),                  // 64: gatehouse.command.SettlePolicy
 	(*SetQuota)(nil),                      // 65: gatehouse.command.SetQuota
-	(*SetTariff)(nil),                     // 66: gatehouse.command.SetTariff
-	(*Tariff)(nil),                        // 67: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 68: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 69: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 70: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 71: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 72: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 73: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 74: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 75: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 76: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 77: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 78: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 79: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 80: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 81: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 82: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 83: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 84: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 85: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 86: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 87: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 88: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 89: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 90: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 91: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 92: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 93: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 94: gatehouse.command.Tenant
-	(*Client)(nil),                        // 95: gatehouse.command.Client
-	(*Issuer)(nil),                        // 96: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 97: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 98: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 99: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 100: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 101: gatehouse.command.Consent
-	(*Session)(nil),                       // 102: gatehouse.command.Session
-	(*Evidence)(nil),                      // 103: gatehouse.command.Evidence
-	(*Result)(nil),                        // 104: gatehouse.command.Result
-	(*Template)(nil),                      // 105: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 106: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 107: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 108: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 109: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 110: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 111: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 112: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 113: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 114: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 115: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 116: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 117: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 118: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 119: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 120: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 121: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 122: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 123: gatehouse.command.Replay
-	(*Head)(nil),                          // 124: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 125: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 126: gatehouse.command.Authority
-	(*Ring)(nil),                          // 127: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 128: gatehouse.command.Invitation
-	(*Member)(nil),                        // 129: gatehouse.command.Member
-	(*Webhook)(nil),                       // 130: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 131: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 132: gatehouse.command.Secret
-	(*Notice)(nil),                        // 133: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 134: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 135: gatehouse.command.Triage
-	(*Case)(nil),                          // 136: gatehouse.command.Case
-	(*Step)(nil),                          // 137: gatehouse.command.Step
-	(*Desk)(nil),                          // 138: gatehouse.command.Desk
-	(*User)(nil),                          // 139: gatehouse.command.User
-	(*Login)(nil),                         // 140: gatehouse.command.Login
-	(*Provider)(nil),                      // 141: gatehouse.command.Provider
-	(*Group)(nil),                         // 142: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 143: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 144: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 145: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 146: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 147: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 148: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 149: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 150: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 151: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 152: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 153: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 154: gatehouse.command.Policy
-	(*Connector)(nil),                     // 155: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 156: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 157: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 158: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 159: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 160: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 161: gatehouse.command.Quota
-	(*Usage)(nil),                         // 162: gatehouse.command.Usage
-	(*List)(nil),                          // 163: gatehouse.command.List
-	(*ListContent)(nil),                   // 164: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 165: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 166: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 167: gatehouse.command.Raised
-	(*Identity)(nil),                      // 168: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 169: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 170: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 171: gatehouse.command.Judgement
-	nil,                                   // 172: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 173: gatehouse.command.Event.FactsEntry
-	nil,                                   // 174: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 175: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 176: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 177: google.protobuf.EnumValueOptions
+	(*ProposeTrust)(nil),                  // 66: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 67: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 68: gatehouse.command.TrustVersion
+	(*SetTariff)(nil),                     // 69: gatehouse.command.SetTariff
+	(*Tariff)(nil),                        // 70: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 71: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 72: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 73: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 74: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 75: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 76: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 77: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 78: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 79: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 80: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 81: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 82: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 83: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 84: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 85: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 86: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 87: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 88: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 89: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 90: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 91: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 92: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 93: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 94: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 95: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 96: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 97: gatehouse.command.Tenant
+	(*Client)(nil),                        // 98: gatehouse.command.Client
+	(*Issuer)(nil),                        // 99: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 100: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 101: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 102: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 103: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 104: gatehouse.command.Consent
+	(*Session)(nil),                       // 105: gatehouse.command.Session
+	(*Evidence)(nil),                      // 106: gatehouse.command.Evidence
+	(*Result)(nil),                        // 107: gatehouse.command.Result
+	(*Template)(nil),                      // 108: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 109: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 110: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 111: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 112: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 113: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 114: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 115: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 116: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 117: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 118: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 119: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 120: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 121: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 122: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 123: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 124: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 125: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 126: gatehouse.command.Replay
+	(*Head)(nil),                          // 127: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 128: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 129: gatehouse.command.Authority
+	(*Ring)(nil),                          // 130: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 131: gatehouse.command.Invitation
+	(*Member)(nil),                        // 132: gatehouse.command.Member
+	(*Webhook)(nil),                       // 133: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 134: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 135: gatehouse.command.Secret
+	(*Notice)(nil),                        // 136: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 137: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 138: gatehouse.command.Triage
+	(*Case)(nil),                          // 139: gatehouse.command.Case
+	(*Step)(nil),                          // 140: gatehouse.command.Step
+	(*Desk)(nil),                          // 141: gatehouse.command.Desk
+	(*User)(nil),                          // 142: gatehouse.command.User
+	(*Login)(nil),                         // 143: gatehouse.command.Login
+	(*Provider)(nil),                      // 144: gatehouse.command.Provider
+	(*Group)(nil),                         // 145: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 146: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 147: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 148: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 149: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 150: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 151: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 152: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 153: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 154: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 155: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 156: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 157: gatehouse.command.Policy
+	(*Connector)(nil),                     // 158: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 159: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 160: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 161: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 162: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 163: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 164: gatehouse.command.Quota
+	(*Usage)(nil),                         // 165: gatehouse.command.Usage
+	(*List)(nil),                          // 166: gatehouse.command.List
+	(*ListContent)(nil),                   // 167: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 168: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 169: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 170: gatehouse.command.Raised
+	(*Identity)(nil),                      // 171: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 172: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 173: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 174: gatehouse.command.Judgement
+	nil,                                   // 175: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 176: gatehouse.command.Event.FactsEntry
+	nil,                                   // 177: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 178: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 179: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 180: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	172, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	173, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	112, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	94,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	95,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	94,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	95,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	95,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	102, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	97,  // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	103, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	174, // 15: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	104, // 16: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	105, // 17: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	135, // 18: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	175, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	176, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	115, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	97,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	98,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	97,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	98,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	98,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	105, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	100, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	106, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	177, // 15: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	107, // 16: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	108, // 17: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	138, // 18: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	19,  // 19: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	17,  // 20: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	72,  // 21: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	74,  // 22: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	175, // 23: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	75,  // 21: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	77,  // 22: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	178, // 23: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	19,  // 24: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	74,  // 25: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	77,  // 25: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	19,  // 26: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	135, // 27: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	72,  // 28: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	176, // 29: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	138, // 27: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	75,  // 28: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	179, // 29: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	32,  // 30: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	122, // 31: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	97,  // 32: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	105, // 33: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	125, // 34: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	126, // 35: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	125, // 31: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	100, // 32: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	108, // 33: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	128, // 34: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	129, // 35: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	43,  // 36: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	127, // 37: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	128, // 38: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	129, // 39: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	130, // 40: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	130, // 37: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	131, // 38: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	132, // 39: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	133, // 40: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	55,  // 41: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	139, // 42: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	140, // 43: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	142, // 42: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	143, // 43: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	60,  // 44: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	141, // 45: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	154, // 46: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	161, // 47: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	67,  // 48: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	169, // 49: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	97,  // 50: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	165, // 51: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 52: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	72,  // 53: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	171, // 54: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	167, // 55: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	167, // 56: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	135, // 57: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	78,  // 58: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	79,  // 59: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	78,  // 60: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	167, // 61: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	19,  // 62: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	135, // 63: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	83,  // 64: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	19,  // 65: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	135, // 66: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	97,  // 67: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	167, // 68: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	98,  // 69: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	87,  // 70: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	92,  // 71: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	123, // 72: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	156, // 73: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	67,  // 74: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	12,  // 75: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	96,  // 76: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	96,  // 77: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	99,  // 78: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	100, // 79: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	101, // 80: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	103, // 81: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	111, // 82: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	107, // 83: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	111, // 84: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	110, // 85: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	110, // 86: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	112, // 87: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	112, // 88: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 89: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	112, // 90: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	112, // 91: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	115, // 92: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	116, // 93: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	119, // 94: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	119, // 95: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	119, // 96: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 97: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	132, // 98: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	130, // 99: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	135, // 100: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 101: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	137, // 102: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	103, // 103: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	137, // 104: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 105: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	96,  // 106: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	142, // 107: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	144, // 108: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	145, // 109: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	147, // 110: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	147, // 111: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	147, // 112: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 113: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 114: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	152, // 115: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 116: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 117: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	131, // 118: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	155, // 119: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	132, // 120: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 121: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 122: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	160, // 123: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	159, // 124: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 125: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	169, // 126: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	169, // 127: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	169, // 128: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	166, // 129: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	165, // 130: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	160, // 131: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	164, // 132: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	135, // 133: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	170, // 134: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 135: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 136: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	165, // 137: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 138: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	160, // 139: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	177, // 140: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	177, // 141: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	177, // 142: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	143, // [143:143] is the sub-list for method output_type
-	143, // [143:143] is the sub-list for method input_type
-	143, // [143:143] is the sub-list for extension type_name
-	140, // [140:143] is the sub-list for extension extendee
-	0,   // [0:140] is the sub-list for field type_name
+	144, // 45: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	157, // 46: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	164, // 47: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	68,  // 48: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	100, // 49: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	2,   // 50: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 51: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	70,  // 52: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	172, // 53: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	100, // 54: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	168, // 55: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 56: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	75,  // 57: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	174, // 58: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	170, // 59: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	170, // 60: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	138, // 61: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	81,  // 62: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	82,  // 63: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	81,  // 64: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	170, // 65: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	19,  // 66: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	138, // 67: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	86,  // 68: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	19,  // 69: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	138, // 70: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	100, // 71: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	170, // 72: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	101, // 73: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	90,  // 74: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	95,  // 75: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	126, // 76: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	159, // 77: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	70,  // 78: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	68,  // 79: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	68,  // 80: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	12,  // 81: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	99,  // 82: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	99,  // 83: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	102, // 84: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	103, // 85: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	104, // 86: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	106, // 87: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	114, // 88: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	110, // 89: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	114, // 90: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	113, // 91: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	113, // 92: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	115, // 93: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	115, // 94: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 95: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	115, // 96: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	115, // 97: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	118, // 98: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	119, // 99: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	122, // 100: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	122, // 101: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	122, // 102: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 103: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	135, // 104: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	133, // 105: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	138, // 106: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 107: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	140, // 108: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	106, // 109: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	140, // 110: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 111: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	99,  // 112: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	145, // 113: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	147, // 114: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	148, // 115: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	150, // 116: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	150, // 117: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	150, // 118: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 119: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 120: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	155, // 121: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 122: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 123: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	134, // 124: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	158, // 125: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	135, // 126: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 127: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 128: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	163, // 129: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	162, // 130: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 131: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	172, // 132: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	172, // 133: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	172, // 134: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	169, // 135: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	168, // 136: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	163, // 137: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	167, // 138: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	138, // 139: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	173, // 140: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 141: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 142: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	168, // 143: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 144: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	163, // 145: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	180, // 146: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	180, // 147: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	180, // 148: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	149, // [149:149] is the sub-list for method output_type
+	149, // [149:149] is the sub-list for method input_type
+	149, // [149:149] is the sub-list for extension type_name
+	146, // [146:149] is the sub-list for extension extendee
+	0,   // [0:146] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -14893,7 +15169,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   176,
+			NumMessages:   179,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

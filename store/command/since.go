@@ -90,6 +90,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Connector.fields":             5,
 	"Tenant.connectors":            5,
 	"Tenant.tariff":                5,
+	"Tenant.trust":                 5,
+	"Tenant.trust_waiting":         5,
 	"ConnectorSecrets.name":        5,
 	"ConnectorSecrets.secrets":     5,
 	"ListLoss.entries":             5,

@@ -206,6 +206,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setQuota(p.Quota)
 	case *command.SetTariff:
 		return a.setTariff(p.Tariff)
+	case *command.ProposeTrust:
+		return a.proposeTrust(p)
+	case *command.SettleTrust:
+		return a.settleTrust(p)
 	case *command.ImportPack:
 		return a.importPack(p)
 	case *command.ChangeModels:

@@ -216,7 +216,7 @@ func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) erro
 		c.checkOpenings, c.checkWebhooks, c.checkBacklogs,
 		c.checkCases, c.checkClaims, c.checkQueues,
 		c.checkUsers, c.checkUserNames, c.checkLogins, c.checkSigninBackoffs, c.checkProvider, c.checkRetention, c.checkHolds, c.checkPolicies, c.checkUsage,
-		c.checkLists, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration} {
+		c.checkLists, c.checkTrust, c.checkJudgements, c.checkIdentities, c.checkRaisedHits, c.checkScreeningHistory, c.checkMigration} {
 		if err := do(id); err != nil {
 			return err
 		}

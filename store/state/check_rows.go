@@ -70,7 +70,7 @@ func (c *checker) checkSubjects(tenant string) error {
 		if r.List != "" {
 			of := slices.ContainsFunc(listVersions(loadOrNil[command.List](c, lists, tenant, r.List)),
 				func(v *command.ListVersion) bool { return v.Subject == r.Id })
-			return c.expect(of, "subject", at, "the subject's list is missing or belongs to another subject")
+			return c.expect(of || c.isTrustPart(tenant, r.Id), "subject", at, "the subject's list is missing or belongs to another subject")
 		}
 		if len(r.Reference) == 0 {
 			return nil
@@ -212,6 +212,7 @@ func (c *checker) checkBlobs() error {
 		if l := loadOrNil[command.List](c, lists, splitKey(v, 2)...); l != nil {
 			named = slices.ContainsFunc(listFiles(l), func(f *command.ListFile) bool { return f.Blob == string(k) })
 		}
+		named = named || c.isTrustPart(splitKey(v, 2)[0], string(k))
 		return c.expect(named || c.isPackBlob(string(k)), "evidence", describeRow(blobs, k), "no evidence or list refers to the blob")
 	})
 }

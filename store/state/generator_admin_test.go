@@ -37,6 +37,18 @@ func (g *generator) tariffMove() {
 		Tariff: &command.Tariff{Currency: oneOf(g, "EUR", "EUR", "CHF", "euro"), ReviewHour: uint64(g.r.IntN(1e8)), StorageMonths: 60}}))
 }
 
+func (g *generator) trustMove() {
+	var t *command.Tenant
+	g.view(func(v *state.View) { t, _ = v.Tenant("ten_a") })
+	v := &command.TrustVersion{Id: g.name("lst"), Blob: g.name("blob")}
+	u := &command.Subject{Id: g.name("sub"), Tenant: "ten_a"}
+	u.Key = wrapped(g.shardEpoch(u.Id))
+	g.step(g.asStaff(g.command(command.Type_PROPOSE_TRUST, "ten_a", &command.ProposeTrust{Version: v, Subject: u, Against: state.NewestTrust(t).GetId()})))
+	for _, who := range staff()[:g.r.IntN(3)] {
+		g.step(by(who, g.command(command.Type_SETTLE_TRUST, "ten_a", &command.SettleTrust{Version: v.Id, Approve: !g.oneIn(4)})))
+	}
+}
+
 func (g *generator) connectorMove() {
 	name := oneOf(g, "registry", "credit")
 	g.step(g.command(command.Type_CHANGE_CONNECTOR_SECRET, "ten_a",

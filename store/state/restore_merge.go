@@ -70,7 +70,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	s.index, s.term = newest.index, newest.term
 	for _, do := range []func() error{
 		h.reportCluster, h.reportSubjects,
-		h.mergeClients, h.mergeMembers, h.mergeMeta, h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders,
+		h.mergeTrust, h.mergeClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {

@@ -18,7 +18,7 @@ groups:
           summary: A node is down or sealed. The cluster may not survive the loss of another one.
           runbook_url: docs/runbook.md#one-node-is-away
       - alert: GatehouseAlarm
-        expr: gatehouse_alarm{alarm!~"canary_rolled_back|recomputation_stalled|pack_not_loaded|list_outdated"} == 1
+        expr: gatehouse_alarm{alarm!~"canary_rolled_back|recomputation_stalled|pack_not_loaded|list_outdated|trust_stale"} == 1
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has raised the alarm {{ $labels.alarm }}."
@@ -47,6 +47,12 @@ groups:
         annotations:
           summary: The content of a screening list is older than is usual for its publisher.
           runbook_url: docs/runbook.md#a-screening-list-is-outdated
+      - alert: GatehouseTrustStale
+        expr: max by (job) (gatehouse_alarm{alarm="trust_stale"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: A master list or a CRL is stale, or UIDAI's certificates have expired.
+          runbook_url: docs/runbook.md#a-trust-store-is-stale
       - alert: GatehouseDiskFull
         expr: gatehouse_disk_full == 1
         labels: {severity: critical}

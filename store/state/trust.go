@@ -1,0 +1,172 @@
+package state
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+)
+
+// A version of a trust store is kept like one of a screening list: as a blob, under the key of a subject of its own.
+
+// trustOwner stands for the list's name in the rows of that blob and subject. No list can have this name.
+const trustOwner = "/trust"
+
+// proposeTrust makes a version pending. Its proposer may replace it, but nobody else, so that a colleague's
+// CRL is never dropped unnoticed.
+func (a *applier) proposeTrust(p *command.ProposeTrust) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	v, u := p.Version, p.Subject
+	switch {
+	case !isValidName(v.GetId()) || !isValidName(v.Blob) || len(v.StaleItem) > maxName || !isValidName(u.GetId()),
+		u.Tenant != a.Tenant || len(u.Key) == 0 || len(u.Reference)+len(u.Sealed) > 0 || u.ErasedNs != 0 || u.Blocked != "":
+		return refuse(Malformed)
+	case a.get(subjects, key(a.Tenant, u.Id)) != nil || a.get(blobs, key(v.Blob)) != nil:
+		return refuse(Exists)
+	case !a.hasCurrentKeyEpoch(u):
+		return refuse(KeyEnded)
+	case t.TrustWaiting != nil && t.TrustWaiting.By.GetId() != a.Actor.GetId(), NewestTrust(t).GetId() != p.Against:
+		return refuse(PolicyChanged)
+	}
+	a.deleteTrustVersion(t.TrustWaiting)
+	v.Subject, v.By, v.AtNs, v.ApprovedBy, v.ApprovedNs = u.Id, a.Actor, a.ProposedAtNs, nil, 0
+	t.TrustWaiting, u.List = v, trustOwner
+	a.put(blobs, key(v.Blob), key(a.Tenant, trustOwner))
+	a.answer.Id, a.answer.Named = v.Id, append(a.answer.Named, v.Blob)
+	return errors.Join(a.store(subjects, key(a.Tenant, u.Id), u), a.store(tenants, key(a.Tenant), t))
+}
+
+// settleTrust activates the pending version, subject to the four-eyes check, or drops it.
+func (a *applier) settleTrust(p *command.SettleTrust) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	v := t.TrustWaiting
+	if v == nil || v.Id != p.Version {
+		return refuse(NoChange)
+	}
+	dropped := v
+	if p.Approve {
+		if err := a.requireFourEyes(OwnChange, &command.Proposal{By: v.By, AtNs: v.AtNs}); err != nil {
+			return err
+		}
+		if t, err = a.loadTenant(); err != nil { // the check may have changed the row
+			return err
+		}
+		v.ApprovedBy, v.ApprovedNs = a.Actor, a.ProposedAtNs
+		dropped, t.Trust = t.Trust, v
+	}
+	a.deleteTrustVersion(dropped)
+	addFact(a.Events[0], "proposed_by", v.By.GetId())
+	t.TrustWaiting, a.answer.Id = nil, v.Id
+	return a.store(tenants, key(a.Tenant), t)
+}
+
+// deleteTrustVersion deletes the blob and the key of a version. v may be nil.
+func (a *applier) deleteTrustVersion(v *command.TrustVersion) {
+	if v != nil {
+		a.del(subjects, key(a.Tenant, v.Subject))
+		a.del(blobs, key(v.Blob))
+		a.answer.Blobs = append(a.answer.Blobs, v.Blob)
+	}
+}
+
+// NewestTrust returns the version on which a change of the trust store builds: the pending one, the active one, or nil.
+func NewestTrust(t *command.Tenant) *command.TrustVersion {
+	if t.TrustWaiting != nil {
+		return t.TrustWaiting
+	}
+	return t.Trust
+}
+
+func trustVersions(t *command.Tenant) []*command.TrustVersion {
+	return slices.DeleteFunc([]*command.TrustVersion{t.GetTrust(), t.GetTrustWaiting()}, func(v *command.TrustVersion) bool { return v == nil })
+}
+
+// DescribeStaleTrust names the tenants whose trust store has a stale item at time ns, each with the item that has
+// been stale longest. It returns "" if there are none, and ignores test tenants.
+func (v *View) DescribeStaleTrust(ns int64) (string, error) {
+	all, err := v.Tenants()
+	var found []string
+	for _, t := range all {
+		if since := t.Trust.GetStaleNs(); t.Test == "" && since != 0 && since <= ns {
+			found = append(found, fmt.Sprintf("tenant %s: %s since %s", t.Id, t.Trust.StaleItem, time.Unix(0, since).UTC().Format(time.DateOnly)))
+		}
+	}
+	return strings.Join(found, "; "), err
+}
+
+// mergeTrust keeps the newest trust stores, so that a restore neither brings back a removed CSCA nor drops a CRL.
+// It must run before mergeClients copies the newest tenant rows, which name the versions.
+func (h *restoreMerger) mergeTrust() error {
+	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+		if err != nil || len(trustVersions(then))+len(trustVersions(now)) == 0 {
+			return err
+		}
+		if !proto.Equal(then.GetTrust(), now.Trust) || !proto.Equal(then.GetTrustWaiting(), now.TrustWaiting) {
+			h.report.add(tenantKept, now.Id, "trust", "The trust store is the newest one.")
+		}
+		a := h.newApplier(now.Id)
+		for _, v := range trustVersions(then) {
+			a.deleteTrustVersion(v)
+		}
+		for _, v := range trustVersions(now) {
+			a.put(subjects, key(now.Id, v.Subject), h.newestRows.get(subjects, key(now.Id, v.Subject)))
+			a.put(blobs, key(v.Blob), key(now.Id, trustOwner))
+			if old := h.rows.get(subjects, key(now.Id, v.Subject)); old != nil && !slices.Equal(old, a.get(subjects, key(now.Id, v.Subject))) {
+				h.reportKeys()
+			}
+		}
+		return h.flushWrites(&a.tx)
+	})
+}
+
+// dropTrustProposals drops the pending versions. Their proposer may be gone from the restored state, and with it
+// what the four-eyes check knows about who issued the credential.
+func (h *restoreMerger) dropTrustProposals() error {
+	return h.eachRestoredRow(tenants, func(k, _ []byte) error {
+		t, err := load[command.Tenant](h.rows, tenants, k)
+		if err != nil || t.TrustWaiting == nil {
+			return err
+		}
+		h.report.add(policyGone, t.Id, "trust", "The pending change of the trust store is dropped. Propose it again.")
+		a := h.newApplier(t.Id)
+		a.deleteTrustVersion(t.TrustWaiting)
+		t.TrustWaiting = nil
+		return errors.Join(a.store(tenants, k, t), h.flushWrites(&a.tx))
+	})
+}
+
+// checkTrust checks that each version of the trust store has its key and its blob.
+func (c *checker) checkTrust(tenant string) error {
+	at := describeRow(tenants, key(tenant))
+	for _, v := range trustVersions(loadOrNil[command.Tenant](c, tenants, tenant)) {
+		u := loadOrNil[command.Subject](c, subjects, tenant, v.Subject)
+		err := c.expect(u.GetList() == trustOwner && u.ErasedNs == 0 && string(c.get(blobs, key(v.Blob))) == string(key(tenant, trustOwner)),
+			"trust store", at, "the subject or the file of version %s is missing or belongs to another owner", v.Id)
+		if err == nil && c.blob != nil {
+			damage := c.blob(v.Blob)
+			err = c.expect(damage == nil, "trust store", at, "cannot verify the file of version %s: %v", v.Id, damage)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isTrustPart reports whether name is the blob or the subject of a version of the tenant's trust store.
+func (c *checker) isTrustPart(tenant, name string) bool {
+	return slices.ContainsFunc(trustVersions(loadOrNil[command.Tenant](c, tenants, tenant)),
+		func(v *command.TrustVersion) bool { return v.Blob == name || v.Subject == name })
+}
