@@ -4222,6 +4222,113 @@ type TransferRequest struct {
 	Node *string `json:"node,omitempty"`
 }
 
+// TrustApproval defines model for TrustApproval.
+type TrustApproval struct {
+	Approve bool `json:"approve"`
+
+	// Version `waiting.version`
+	Version string `json:"version"`
+}
+
+// TrustCertificate defines model for TrustCertificate.
+type TrustCertificate struct {
+	Country   string    `json:"country"`
+	NotAfter  time.Time `json:"not_after"`
+	NotBefore time.Time `json:"not_before"`
+	Sha256    string    `json:"sha256"`
+	Subject   string    `json:"subject"`
+}
+
+// TrustChange A change that awaits a second person. A replaced item is both removed and added
+type TrustChange struct {
+	Added      []TrustItem    `json:"added"`
+	Countries  []TrustCountry `json:"countries"`
+	Notes      []string       `json:"notes"`
+	ProposedAt time.Time      `json:"proposed_at"`
+	ProposedBy string         `json:"proposed_by"`
+	Removed    []TrustItem    `json:"removed"`
+	Version    string         `json:"version"`
+}
+
+// TrustCountry defines model for TrustCountry.
+type TrustCountry struct {
+	Added []TrustCertificate `json:"added"`
+
+	// After How many CSCAs the country has after the change
+	After   int                `json:"after"`
+	Country string             `json:"country"`
+	Removed []TrustCertificate `json:"removed"`
+}
+
+// TrustForm defines model for TrustForm.
+type TrustForm struct {
+	File *[][]byte `json:"file,omitempty"`
+
+	// Remove Ids of items, fingerprints of CSCAs to distrust, or `all`, with spaces between them
+	Remove *string `json:"remove,omitempty"`
+
+	// Root Root certificates of the master lists. Without them and `root_sha256`, the roots pinned before apply
+	Root *[][]byte `json:"root,omitempty"`
+
+	// RootSha256 SHA-256 fingerprints of the roots, with commas between them
+	RootSha256 *string `json:"root_sha256,omitempty"`
+
+	// Uidai The certificates are UIDAI's, although their subject does not say so
+	Uidai *bool `json:"uidai,omitempty"`
+}
+
+// TrustItem defines model for TrustItem.
+type TrustItem struct {
+	// Count Usable certificates, or entries of a CRL
+	Count   int    `json:"count"`
+	Country string `json:"country"`
+
+	// Defects Each unusable certificate of a list, with its defect
+	Defects []string `json:"defects"`
+
+	// ExpiresAt Of a list or a CRL, when a newer one is due
+	ExpiresAt time.Time `json:"expires_at"`
+	Id        string    `json:"id"`
+	IssuedAt  time.Time `json:"issued_at"`
+
+	// Kind `master_list`, `csca`, `crl`, `uidai` or `distrusted`
+	Kind string `json:"kind"`
+
+	// Name The subject; of a list its signer's, of a CRL its issuer
+	Name string `json:"name"`
+
+	// Root The subject of a list's pinned root
+	Root       *string `json:"root,omitempty"`
+	RootSha256 *string `json:"root_sha256,omitempty"`
+	Sha256     string  `json:"sha256"`
+
+	// Stale It raises an alarm but still counts
+	Stale bool `json:"stale"`
+}
+
+// TrustStore defines model for TrustStore.
+type TrustStore struct {
+	ApprovedAt *time.Time `json:"approved_at,omitempty"`
+	ApprovedBy *string    `json:"approved_by,omitempty"`
+
+	// Cscas Of all items, by country
+	Cscas []TrustCertificate `json:"cscas"`
+	Items []TrustItem        `json:"items"`
+
+	// Notes Why an import has proposed nothing
+	Notes      []string `json:"notes"`
+	ProposedBy *string  `json:"proposed_by,omitempty"`
+
+	// Unreadable Why this node cannot load the store. It then trusts nothing
+	Unreadable *string `json:"unreadable,omitempty"`
+
+	// Version Absent before the first approval
+	Version *string `json:"version,omitempty"`
+
+	// Waiting A change that awaits a second person. A replaced item is both removed and added
+	Waiting *TrustChange `json:"waiting,omitempty"`
+}
+
 // UndeliveredEvent defines model for UndeliveredEvent.
 type UndeliveredEvent struct {
 	AbandonedAt time.Time `json:"abandoned_at"`
@@ -5063,6 +5170,11 @@ type CreateTenantParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// ApproveTrustParams defines parameters for ApproveTrust.
+type ApproveTrustParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // ListUsersParams defines parameters for ListUsers.
 type ListUsersParams struct {
 	// Cursor `next` from the previous page
@@ -5295,6 +5407,12 @@ type CreateTenantJSONRequestBody = TenantRequest
 
 // SetQuotaJSONRequestBody defines body for SetQuota for application/json ContentType.
 type SetQuotaJSONRequestBody = Quota
+
+// ChangeTrustMultipartRequestBody defines body for ChangeTrust for multipart/form-data ContentType.
+type ChangeTrustMultipartRequestBody = TrustForm
+
+// ApproveTrustJSONRequestBody defines body for ApproveTrust for application/json ContentType.
+type ApproveTrustJSONRequestBody = TrustApproval
 
 // InviteUserJSONRequestBody defines body for InviteUser for application/json ContentType.
 type InviteUserJSONRequestBody = UserRequest

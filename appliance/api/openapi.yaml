@@ -2600,6 +2600,80 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/trust:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getTrust
+      x-roles: [tenant_admin, compliance, auditor]
+      x-client: Trust
+      tags: [policy]
+      summary: The trust store, with what its pending change would add and remove
+      responses:
+        "200": {description: The trust store, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: changeTrust
+      x-roles: [tenant_admin, compliance]
+      x-audit: trust.propose
+      x-traits: [bulk]
+      tags: [policy]
+      summary: Propose to import or remove master lists, certificates and CRLs
+      description: |
+        Send the files as they were published: DER, PEM, a zip archive, or an LDIF file of the
+        ICAO PKD. A master list must chain to a pinned root, and a CRL to a trusted CSCA. Neither
+        may be older than the one that it replaces.
+
+        The change waits for a second person. If you already have a pending change, this one is
+        added to it. Files that bring nothing new propose nothing, so an import can be repeated.
+      requestBody:
+        required: true
+        content:
+          multipart/form-data:
+            schema: {$ref: "#/components/schemas/TrustForm"}
+      responses:
+        "200": {description: The trust store, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/trust/approval:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: approveTrust
+      x-roles: [tenant_admin, compliance]
+      x-audit: trust.approve
+      x-client: ApproveTrust
+      tags: [policy]
+      summary: Approve or reject the pending change of the trust store
+      description: The same people count as a second person as for `POST /v1/settings/approval`. The proposer can reject the change.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TrustApproval"}
+            example: {version: lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z, approve: true}
+      responses:
+        "200": {description: The trust store, content: {application/json: {schema: {$ref: "#/components/schemas/TrustStore"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/tariff:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -5371,6 +5445,80 @@ components:
         storage_months: {type: integer, minimum: 1, maximum: 1200, description: For how long evidence is stored}
         review_hour: {type: number, format: double, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: true, x-omitempty: false, description: One hour of a reviewer}
         price_per_check: {type: number, format: double, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: true, x-omitempty: false, description: "A price to compare with, such as a provider's; 0 for none"}
+    TrustForm:
+      type: object
+      additionalProperties: false
+      properties:
+        file: {type: array, items: {type: string, format: binary}}
+        root: {type: array, items: {type: string, format: binary}, description: "Root certificates of the master lists. Without them and `root_sha256`, the roots pinned before apply"}
+        root_sha256: {type: string, description: "SHA-256 fingerprints of the roots, with commas between them"}
+        uidai: {type: boolean, description: "The certificates are UIDAI's, although their subject does not say so"}
+        remove: {type: string, description: "Ids of items, fingerprints of CSCAs to distrust, or `all`, with spaces between them"}
+    TrustApproval:
+      type: object
+      required: [version, approve]
+      additionalProperties: false
+      properties:
+        version: {type: string, maxLength: 64, description: "`waiting.version`"}
+        approve: {type: boolean}
+    TrustStore:
+      type: object
+      required: [items, cscas, notes]
+      properties:
+        version: {type: string, description: Absent before the first approval}
+        proposed_by: {type: string}
+        approved_by: {type: string}
+        approved_at: {type: string, format: date-time}
+        unreadable: {type: string, description: Why this node cannot load the store. It then trusts nothing}
+        items: {type: array, items: {$ref: "#/components/schemas/TrustItem"}}
+        cscas: {type: array, items: {$ref: "#/components/schemas/TrustCertificate"}, description: "Of all items, by country"}
+        waiting: {$ref: "#/components/schemas/TrustChange"}
+        notes: {type: array, items: {type: string}, description: Why an import has proposed nothing}
+    TrustItem:
+      type: object
+      required: [id, kind, name, country, sha256, issued_at, expires_at, stale, count, defects]
+      properties:
+        id: {type: string}
+        kind: {type: string, description: "`master_list`, `csca`, `crl`, `uidai` or `distrusted`"}
+        name: {type: string, description: "The subject; of a list its signer's, of a CRL its issuer"}
+        country: {type: string}
+        sha256: {type: string}
+        issued_at: {type: string, format: date-time}
+        expires_at: {type: string, format: date-time, description: "Of a list or a CRL, when a newer one is due"}
+        stale: {type: boolean, description: It raises an alarm but still counts}
+        count: {type: integer, description: "Usable certificates, or entries of a CRL"}
+        root: {type: string, description: The subject of a list's pinned root}
+        root_sha256: {type: string}
+        defects: {type: array, items: {type: string}, description: "Each unusable certificate of a list, with its defect"}
+    TrustCertificate:
+      type: object
+      required: [country, subject, sha256, not_before, not_after]
+      properties:
+        country: {type: string}
+        subject: {type: string}
+        sha256: {type: string}
+        not_before: {type: string, format: date-time}
+        not_after: {type: string, format: date-time}
+    TrustChange:
+      type: object
+      description: A change that awaits a second person. A replaced item is both removed and added
+      required: [version, proposed_by, proposed_at, added, removed, countries, notes]
+      properties:
+        version: {type: string}
+        proposed_by: {type: string}
+        proposed_at: {type: string, format: date-time}
+        added: {type: array, items: {$ref: "#/components/schemas/TrustItem"}}
+        removed: {type: array, items: {$ref: "#/components/schemas/TrustItem"}}
+        countries: {type: array, items: {$ref: "#/components/schemas/TrustCountry"}}
+        notes: {type: array, items: {type: string}}
+    TrustCountry:
+      type: object
+      required: [country, added, removed, after]
+      properties:
+        country: {type: string}
+        added: {type: array, items: {$ref: "#/components/schemas/TrustCertificate"}}
+        removed: {type: array, items: {$ref: "#/components/schemas/TrustCertificate"}}
+        after: {type: integer, description: How many CSCAs the country has after the change}
     TariffStatus:
       type: object
       properties:

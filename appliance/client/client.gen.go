@@ -347,6 +347,20 @@ func (c *Client) SetRelationship(ctx context.Context, subject string, body api.R
 	return doJSON[api.Relationship](ctx, c, r)
 }
 
+// Trust calls GET /v1/trust: The trust store, with what its pending change would add and remove.
+func (c *Client) Trust(ctx context.Context) (*api.TrustStore, error) {
+	return doJSON[api.TrustStore](ctx, c, request{method: http.MethodGet, path: []string{"v1", "trust"}})
+}
+
+// ApproveTrust calls POST /v1/trust/approval: Approve or reject the pending change of the trust store.
+func (c *Client) ApproveTrust(ctx context.Context, key string, body api.TrustApproval) (*api.TrustStore, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "trust", "approval"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.TrustStore](ctx, c, r)
+}
+
 // Tariff calls GET /v1/tariff: The prices from which costs are estimated.
 func (c *Client) Tariff(ctx context.Context) (*api.TariffStatus, error) {
 	return doJSON[api.TariffStatus](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tariff"}})

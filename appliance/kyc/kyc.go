@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/appliance/kyc/statistics"
 	"gatehouse/appliance/kyc/subject"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/engine"
 )
 
@@ -68,6 +69,7 @@ type Services struct {
 	Retention  *retention.Service
 	Statistics *statistics.Service
 	Costs      *cost.Service
+	Trust      *trust.Service
 	Recompute  *recompute.Service
 	Migration  *models.Service
 	Policies   *policy.Manager
@@ -77,10 +79,11 @@ type Services struct {
 
 // New returns the services, and the pipeline that verifies the sessions submitted to them.
 func New(c Config) (Services, *pipeline.Pipeline) {
+	anchors := trust.New(c.Store)
 	worker := pipeline.New(pipeline.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
-		Connectors: c.Connectors})
-	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies)
+		Connectors: c.Connectors, Trust: anchors})
+	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies, anchors)
 	recomputer := recompute.New(recompute.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
 	return Services{
 		Sessions: session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
@@ -94,6 +97,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Retention:  retention.New(c.Store),
 		Statistics: statistics.New(c.Store),
 		Costs:      cost.New(c.Store),
+		Trust:      anchors,
 		Recompute:  recomputer,
 		Migration:  models.New(models.Config{Store: c.Store, Packs: c.Models, Rollout: c.Rollout, Nodes: c.PackStatuses, Estimate: recomputer.Estimate}),
 		Policies:   c.Policies,

@@ -27,6 +27,7 @@ const (
 	NotAChip        Kind = "not-a-chip"
 	NotAList        Kind = "not-a-list"
 	NotAPack        Kind = "not-a-pack"
+	NotACertificate Kind = "not-a-certificate"
 	TooLarge        Kind = "too-large"
 	TooSlow         Kind = "too-slow"
 	DigestMismatch  Kind = "digest-mismatch"
@@ -92,6 +93,7 @@ var kinds = map[Kind]struct {
 	NotAList: {422, "The file cannot be used as a screening list",
 		"send all files of the list as they were published, or a CSV file as /v1/openapi.yaml describes it"},
 	NotAPack:        {422, "The model pack cannot be used", "send a pack file made by 'gatehouse models build' and calibrated by 'gatehouse models eval'"},
+	NotACertificate: {422, "The file cannot be used for the trust store", "send a master list, a certificate or a CRL as it was published"},
 	TooLarge:        {413, "The request is too large", "send a smaller request"},
 	TooSlow:         {408, "The request did not arrive in time", "send it again over a faster connection"},
 	DigestMismatch:  {422, "The body does not match the digest", "send the body again"},

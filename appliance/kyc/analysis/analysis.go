@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
@@ -27,12 +28,13 @@ type Service struct {
 	store    *records.Store
 	models   modelset.Source
 	verifier *measurement.Verifier
+	trust    *trust.Service
 	policies *policy.Manager
 }
 
 // New returns a service that uses the given packs.
-func New(store *records.Store, models modelset.Source, v *measurement.Verifier, policies *policy.Manager) *Service {
-	return &Service{store: store, models: models, verifier: v, policies: policies}
+func New(store *records.Store, models modelset.Source, v *measurement.Verifier, policies *policy.Manager, t *trust.Service) *Service {
+	return &Service{store: store, models: models, verifier: v, policies: policies, trust: t}
 }
 
 // analyser serves one request, with the pack that was active when it began.
@@ -120,7 +122,7 @@ func (s *Service) ReadDocument(ctx context.Context, c access.Caller, data []byte
 	if err != nil {
 		return nil, err
 	}
-	active.verifier = active.verifier.WithLayouts(own.Layouts)
+	active.verifier = active.verifier.WithLayouts(own.Layouts).WithTrust(s.trust.Trust(ctx, c.Tenant))
 	read := active.readDocument
 	if c.Test == state.SpecimenTenant {
 		read = active.simulateDocument

@@ -26,6 +26,7 @@ const (
 	ListVersion  Kind = "list"
 	ListUndo     Kind = "list_undo"
 	ModelStep    Kind = "models"
+	Trust        Kind = "trust"
 	SecondReview Kind = "second_review"
 	Acceptance   Kind = "acceptance" // of a customer who is a true match, such as a PEP
 	Reversal     Kind = "reversal"   // of a true match
@@ -89,7 +90,7 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 	return found, s.store.State.View(func(v *state.View) error {
 		found.view = v
 		return cmp.Or(found.addPolicy(Rules, "getRules", "approveRules"), found.addPolicy(Settings, "getSettings", "approveSettings"),
-			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addModels(), found.addCases(ctx, allCases))
+			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(), found.addCases(ctx, allCases))
 	})
 }
 
@@ -138,6 +139,17 @@ func (c *collector) addLists(nowNs int64) error {
 		if p := state.PendingUndo(l, nowNs); p != nil {
 			c.add(Request{Kind: ListUndo, List: l}, p.By, p.AtNs, "undoList")
 		}
+	}
+	return err
+}
+
+func (c *collector) addTrust() error {
+	if !c.may("getTrust") {
+		return nil
+	}
+	t, err := c.view.Tenant(c.caller.Tenant)
+	if w := t.GetTrustWaiting(); w != nil {
+		c.add(Request{Kind: Trust}, w.By, w.AtNs, "approveTrust")
 	}
 	return err
 }

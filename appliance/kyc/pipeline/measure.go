@@ -24,7 +24,7 @@ func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.R
 	if err != nil {
 		return nil, err
 	}
-	verifier := p.verifier.WithLayouts(active.Layouts).WithEngine(v.pack.Engine)
+	verifier := p.verifier.WithLayouts(active.Layouts).WithEngine(v.pack.Engine).WithTrust(p.trust.Trust(ctx, v.session.Tenant))
 	if v.other != nil && v.other.Model() != v.pack.Model() {
 		verifier = verifier.WithSecond(v.other.Engine)
 	}

@@ -20,6 +20,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/rollout"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
@@ -52,6 +53,7 @@ type Config struct {
 	Galleries  *facesearch.Manager
 	Screening  *screening.Service
 	Connectors *connector.Service
+	Trust      *trust.Service
 	Jobs       *jobs.Pool
 	Rollout    *rollout.Monitor
 	Nodes      Nodes
@@ -70,6 +72,7 @@ type Pipeline struct {
 	galleries  *facesearch.Manager
 	screening  *screening.Service
 	connectors *connector.Service
+	trust      *trust.Service
 	jobs       *jobs.Pool
 	rollout    *rollout.Monitor
 	nodes      Nodes
@@ -81,7 +84,8 @@ type Pipeline struct {
 // New returns a pipeline.
 func New(c Config) *Pipeline {
 	return &Pipeline{store: c.Store, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries, screening: c.Screening,
-		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.orDefault(), fatal: c.Fatal}
+		connectors: c.Connectors, jobs: c.Jobs, rollout: c.Rollout, nodes: c.Nodes, metrics: c.Metrics, attempts: c.Attempts.orDefault(), fatal: c.Fatal,
+		trust: c.Trust}
 }
 
 // verification is one attempt at a session. The steps fill in its fields in this order.

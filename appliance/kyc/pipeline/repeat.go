@@ -90,7 +90,7 @@ func (p *Pipeline) measureAgain(ctx context.Context, v *verification, r *repetit
 	if err != nil {
 		return fmt.Errorf("%w: %w", rollout.ErrSkipped, err)
 	}
-	v.measured, err = p.verifier.WithEngine(v.pack.Engine).Repeat(ctx, *evidence, r.measured)
+	v.measured, err = p.verifier.WithEngine(v.pack.Engine).WithTrust(p.trust.Trust(ctx, r.row.Tenant)).Repeat(ctx, *evidence, r.measured)
 	return err
 }
 

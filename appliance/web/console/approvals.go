@@ -17,7 +17,7 @@ const approvalsPath = "/console/approvals"
 
 // approvalRoles returns the roles that may see at least one kind of request.
 func approvalRoles() (all []access.Role) {
-	for _, operation := range []string{"getRules", "getSettings", "getRetention", "getLists", "getModels", "listCases"} {
+	for _, operation := range []string{"getRules", "getSettings", "getRetention", "getLists", "getTrust", "getModels", "listCases"} {
 		all = append(all, access.RolesFor(operation)...)
 	}
 	slices.Sort(all)
@@ -155,6 +155,15 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 			a.Text = "No version would be active, and customers would not be compared with this list."
 		}
 		a.Text += " The request lapses after 24 hours."
+	case approval.Trust:
+		s, err := v.Trust.Status(v.ctx(), v.who)
+		if err != nil {
+			return err
+		}
+		if a.Title, a.Icon, a.Link = "Trust store", "shield", trustPath; s.Pending != nil {
+			added, removed := s.Pending.Totals()
+			a.Text = fmt.Sprintf("Items: %d added, %d removed. CSCAs: %d added, %d removed.", len(s.Pending.Added), len(s.Pending.Removed), added, removed)
+		}
 	case approval.ModelStep:
 		s, err := v.Migration.Status(v.ctx())
 		if err != nil {

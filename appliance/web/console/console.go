@@ -22,6 +22,7 @@ import (
 	"gatehouse/appliance/kyc"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
@@ -59,6 +60,8 @@ type Config struct {
 	// ReceiveForm reads a form with pictures into memory, until the caller releases it. most holds the size limits
 	// of its fields.
 	ReceiveForm func(w http.ResponseWriter, r *http.Request, most map[string]int) (in map[string][]byte, release func(), err error)
+	// ReceiveTrust reads a change of the trust store into memory, until the caller releases it.
+	ReceiveTrust func(http.ResponseWriter, *http.Request) (change trust.Change, release func(), err error)
 	// ParseSession validates the request for a new session, as the API does.
 	ParseSession func(api.SessionRequest, time.Time) (session.Request, error)
 	// ExportSessions streams the sessions that match a query as CSV, within the limit on concurrent exports.

@@ -149,6 +149,7 @@ func flashMessage(what string) string {
 		"unmonitored": "The customer is no longer monitored.",
 		"tariff":      "The tariff was saved.",
 		"rebuild":     "The gallery is being rebuilt.", "unsealed": "The secret was accepted.",
+		"trust-proposed": "The change awaits approval by a second person.", "trust-approved": "The trust store was changed.",
 		"reversal": "You have proposed to reverse the true match. A second person must take the case and judge it a false positive, too.",
 	}[what]
 }

@@ -153,6 +153,10 @@ func routeTable() []route {
 		post("changeSettings", "/console/settings", rolesOf("changeSettings"), audit.ConfigActivate, 0, requireStepUp(changePolicy(state.Settings))),
 		post("undoSettings", "/console/settings/undo", rolesOf("undoSettings"), audit.ConfigRollback, 0, requireStepUp(undoPolicy(state.Settings))),
 		post("approveSettings", "/console/settings/approval", rolesOf("approveSettings"), audit.ConfigApprove, 0, requireStepUp(approvePolicy(state.Settings))),
+		get("openTrust", trustPath, rolesOf("getTrust"), "", 0, (*requestContext).showTrust),
+		post("changeTrust", trustPath, rolesOf("changeTrust"), audit.TrustPropose, access.Bulk, (*requestContext).importTrust),
+		post("removeTrust", trustPath+"/removal", rolesOf("changeTrust"), audit.TrustPropose, 0, (*requestContext).removeTrust),
+		post("approveTrust", trustPath+"/approval", rolesOf("approveTrust"), audit.TrustApprove, 0, requireStepUp((*requestContext).approveTrust)),
 
 		get("openBackups", backupsPath, rolesOf("getBackup"), "", access.Local, (*requestContext).showBackups),
 		get("openRestorePoints", backupsPath+"/archives", rolesOf("listBackupArchives"), "", access.Local, (*requestContext).showRestorePoints),

@@ -37,6 +37,7 @@ func New(c Config) (*Handlers, error) {
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,
 		ScreenFile: server.ServeFileScreening, ExportSubject: server.SendSubjectExport, Reporting: c.Reporting, SendReport: rest.SendReport,
 		ReceiveForm: server.ReceiveForm, ParseSession: rest.ParseSessionRequest, ExportSessions: server.SendSessionExport, Backup: c.Backup,
+		ReceiveTrust: server.ReceiveTrust,
 	})
 	if err != nil {
 		return nil, err

@@ -65,10 +65,7 @@ func readFields(r *http.Request, most map[string]int) (map[string][]byte, error)
 // that the form can be shown again. A field whose name ends in "[]" takes several files; each is returned under that
 // name followed by its own.
 func (s *Server) ReceiveForm(w http.ResponseWriter, r *http.Request, most map[string]int) (in map[string][]byte, release func(), err error) {
-	body := &budgetedReader{ReadCloser: http.MaxBytesReader(w, r.Body, formMemory()), budget: &s.forms, full: func() error {
-		return problem.New(problem.Overloaded, "too many uploads of large pictures are already running")
-	}}
-	r.Body, release = body, func() { s.forms.release(body.n) }
+	release = s.bufferForm(w, r)
 	parts, err := newFormReader(r)
 	if err != nil {
 		return nil, release, err
@@ -76,6 +73,15 @@ func (s *Server) ReceiveForm(w http.ResponseWriter, r *http.Request, most map[st
 	in, err = parts.fields(most)
 	maps.DeleteFunc(in, func(name string, _ []byte) bool { return !parts.seen[name] })
 	return in, release, err
+}
+
+// bufferForm counts what is read of a request against the budget for buffered forms, until release is called.
+func (s *Server) bufferForm(w http.ResponseWriter, r *http.Request) (release func()) {
+	body := &budgetedReader{ReadCloser: http.MaxBytesReader(w, r.Body, formMemory()), budget: &s.forms, full: func() error {
+		return problem.New(problem.Overloaded, "too many uploads of large pictures are already running")
+	}}
+	r.Body = body
+	return func() { s.forms.release(body.n) }
 }
 
 // fields reads the remaining parts as readFields does. After an error it returns the parts before the faulty one.

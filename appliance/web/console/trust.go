@@ -1,0 +1,120 @@
+package console
+
+import (
+	"fmt"
+	"strings"
+
+	"gatehouse/appliance/kyc/trust"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/ui"
+)
+
+const trustPath = "/console/settings/trust"
+
+func (v *requestContext) showTrust() error {
+	s, err := v.Trust.Status(v.ctx(), v.who)
+	if err != nil {
+		return err
+	}
+	return v.render("Trust store", v.trustPage(s))
+}
+
+func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
+	p := &ui.Trust{Form: newForm(), MayChange: v.mayOpen("changeTrust"), Unreadable: s.Unreadable, Notes: s.Notes, Items: trustItems("", s.Items)}
+	if a := s.Active; a != nil {
+		p.By, p.Approver, p.Approved = v.actorLabel(a.By.GetId()), v.actorLabel(a.ApprovedBy.GetId()), timeFromNs(a.ApprovedNs)
+	}
+	for i, c := range s.CSCAs {
+		if i == 0 || c.Country != s.CSCAs[i-1].Country {
+			p.Countries = append(p.Countries, ui.TrustCountry{Code: c.Country})
+		}
+		last := &p.Countries[len(p.Countries)-1]
+		last.CSCAs = append(last.CSCAs, cscaItems("", c)...)
+	}
+	if w := s.Pending; w != nil {
+		by := w.Version.By.GetId()
+		p.Pending = &ui.TrustChange{Version: w.Version.Id, By: v.actorLabel(by), At: timeFromNs(w.Version.AtNs), Own: by == v.who.Client, Notes: w.Notes,
+			Items: append(trustItems("Removed", w.Removed), trustItems("Added", w.Added)...)}
+		for _, c := range w.Countries {
+			p.Pending.Countries = append(p.Pending.Countries, ui.TrustCountry{Code: c.Country, Added: len(c.Added), Removed: len(c.Removed), After: c.After,
+				CSCAs: append(cscaItems("Removed", c.Removed...), cscaItems("Added", c.Added...)...)})
+		}
+	}
+	return p
+}
+
+func trustItems(change string, all []trust.ItemStatus) (out []ui.TrustItem) {
+	for _, i := range all {
+		item := ui.TrustItem{ID: i.ID, Kind: wording.Capitalise(i.Kind.Label()), Name: i.Name, Change: change, Fingerprint: i.SHA256,
+			Issued: i.Issued, Expires: i.Expires, Stale: i.Stale, Defects: i.Defects}
+		switch i.Kind {
+		case trust.MasterList:
+			item.Detail, item.Root, item.Fingerprint = fmt.Sprintf("usable certificates: %d", i.Count), i.RootName, i.RootSHA256
+		case trust.CRL:
+			item.Detail, item.Fingerprint = fmt.Sprintf("revoked certificates: %d", i.Count), ""
+		}
+		out = append(out, item)
+	}
+	return out
+}
+
+func cscaItems(change string, all ...trust.Certificate) (out []ui.TrustItem) {
+	for _, c := range all {
+		item := ui.TrustItem{Name: c.Subject, Change: change, Fingerprint: c.SHA256, Issued: c.NotBefore, Expires: c.NotAfter}
+		if change != "" {
+			item.Kind = trust.CSCA.Label()
+		}
+		out = append(out, item)
+	}
+	return out
+}
+
+func (v *requestContext) importTrust() error {
+	change, release, err := v.ReceiveTrust(v.w, v.r)
+	defer release()
+	if err != nil {
+		return v.trustFormError(change, err)
+	}
+	return v.proposeTrust(change)
+}
+
+func (v *requestContext) removeTrust() error {
+	if err := v.parseForm(); err != nil {
+		return err
+	}
+	return v.proposeTrust(trust.Change{Remove: v.r.PostForm["remove"]})
+}
+
+func (v *requestContext) proposeTrust(change trust.Change) error {
+	s, err := v.Trust.Propose(v.ctx(), v.who, change)
+	switch {
+	case err != nil:
+		return v.trustFormError(change, err)
+	case len(s.Notes) > 0: // nothing was stored
+		return v.render("Trust store", v.trustPage(s))
+	}
+	return v.redirect(trustPath, "done", "trust-proposed")
+}
+
+func (v *requestContext) approveTrust() error {
+	idem, err := v.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	approve := v.r.PostForm.Get("approve") == "yes"
+	if _, err := v.Trust.Resolve(v.ctx(), v.who, v.r.PostForm.Get("version"), approve, idem); err != nil {
+		return v.trustFormError(trust.Change{}, err)
+	}
+	return v.redirect(trustPath, "done", map[bool]string{true: "trust-approved", false: "dropped"}[approve])
+}
+
+// trustFormError returns an error that shows the page again with the cause and the user's input.
+func (v *requestContext) trustFormError(change trust.Change, cause error) error {
+	s, err := v.Trust.Status(v.ctx(), v.who)
+	if err != nil {
+		return cause
+	}
+	p := v.trustPage(s)
+	p.RootSHA256, p.UIDAI = strings.Join(change.RootSHA256, ","), change.UIDAI
+	return &formError{"Trust store", p, cause}
+}

@@ -1,0 +1,222 @@
+package kyc
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/appliance/kyc/trust"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// TrustCommands returns the commands that manage the trust store.
+func TrustCommands() []cli.Command {
+	return []cli.Command{
+		{
+			Name: "trust status", Args: "[COUNTRY]", Online: true, Summary: "show the trust store and its pending change",
+			Manual: `
+Prints the master lists, certificates and CRLs that chips and Aadhaar QR codes are
+checked against, and what a pending change would add and remove. With COUNTRY, a code
+of two letters, prints that country's CSCAs with their fingerprints instead.
+
+Exit codes: 0 all is up to date; 1 an item is stale, or the node cannot read the store.
+
+Example:
+  gatehouse trust status DE`,
+			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runTrustStatus },
+		},
+		{
+			Name: "trust import", Args: "FILE…", Online: true, Summary: "propose master lists, certificates or CRLs",
+			Manual: `
+Uploads CSCA master lists, CSCA certificates, CRLs and UIDAI's certificates as they were
+published: DER, PEM, a zip archive, or an LDIF file of the ICAO PKD. Prints what would
+change. Nothing changes until a colleague runs 'gatehouse trust approve'. Further
+imports are added to your pending change.
+
+A master list must chain to a root that you pin with --root or --root-sha256. Get that
+from a source other than the list. Later lists of the same publisher need no flag.
+A CRL must be signed by a trusted CSCA. A list or a CRL that is older than the stored
+one is refused.
+
+Exit codes: 3 a file is refused: the message names it and the cause.
+
+Example:
+  gatehouse trust import --root csca-germany.cer GermanMasterList.zip`,
+			Flags: defineTrustImport,
+		},
+		{
+			Name: "trust remove", Args: "ID…", Online: true, Summary: "propose to remove items, or to distrust a CSCA",
+			Manual: `
+ID is an item's id from 'gatehouse trust status', or all. It may also be the fingerprint
+of a CSCA: its key is then distrusted, whichever master list has it now or later.
+Nothing changes until a colleague runs 'gatehouse trust approve'.
+
+Example:
+  gatehouse trust remove list-nl`,
+			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					if len(args) == 0 {
+						return cli.CheckArgs(args, "ID…")
+					}
+					return proposeTrust(ctx, c, client.TrustEdit{Remove: args})
+				}
+			},
+		},
+		{
+			Name: "trust approve", Args: "VERSION", Online: true, Summary: "approve a colleague's change of the trust store",
+			Manual: `
+Activates the pending change. Review it first with 'gatehouse trust status', which prints
+its VERSION, and compare each new root's fingerprint with the one that its publisher
+gives. You cannot approve your own change, nor one by a key that you have just created.
+
+Example:
+  gatehouse trust approve lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z`,
+			Flags: defineTrustResolution(true),
+		},
+		{
+			Name: "trust reject", Args: "VERSION", Online: true, Summary: "reject or withdraw the pending change",
+			Manual: `
+Drops the pending change. 'gatehouse trust status' prints its VERSION.
+
+Example:
+  gatehouse trust reject lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z`,
+			Flags: defineTrustResolution(false),
+		},
+	}
+}
+
+func runTrustStatus(ctx context.Context, c *cli.Call, args []string) error {
+	describe := describeTrust
+	if len(args) > 1 || len(args) == 1 && len(args[0]) != 2 {
+		return fmt.Errorf("%w: takes at most one COUNTRY, a code of two letters such as DE", cli.ErrUsage)
+	} else if len(args) == 1 {
+		describe = describeCSCAs
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) {
+		s, err := n.Trust(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if s.Unreadable != nil || slices.ContainsFunc(s.Items, func(i api.TrustItem) bool { return i.Stale }) {
+			c.Exit = cli.ExitFailure
+		}
+		s.Cscas = slices.DeleteFunc(s.Cscas, func(c api.TrustCertificate) bool { return len(args) == 1 && !strings.EqualFold(c.Country, args[0]) })
+		return s, nil
+	}, describe)
+}
+
+func defineTrustImport(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+	var edit client.TrustEdit
+	var roots []string
+	fs.Func("root", "`FILE` with the root certificate of a master list; may be repeated", func(s string) error {
+		roots = append(roots, s)
+		return nil
+	})
+	fs.Func("root-sha256", "the root certificate's `FINGERPRINT`; may be repeated", func(s string) error {
+		edit.RootSHA256 = append(edit.RootSHA256, s)
+		return nil
+	})
+	fs.BoolVar(&edit.UIDAI, "uidai", false, "the certificates are UIDAI's, although their subject does not say so")
+	return func(ctx context.Context, c *cli.Call, args []string) error {
+		if len(args) == 0 {
+			return cli.CheckArgs(args, "FILE…")
+		}
+		files, done, err := openUploads(slices.Concat(roots, args))
+		defer done()
+		if err != nil {
+			return err
+		}
+		edit.Roots, edit.Files = files[:len(roots)], files[len(roots):]
+		return proposeTrust(ctx, c, edit)
+	}
+}
+
+func proposeTrust(ctx context.Context, c *cli.Call, edit client.TrustEdit) error {
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, edit) }, describeTrust)
+}
+
+func defineTrustResolution(approve bool) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+	return func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+		key := cli.DefineIdempotencyKey(fs)
+		return func(ctx context.Context, c *cli.Call, args []string) error {
+			if err := cli.CheckArgs(args, "VERSION"); err != nil {
+				return err
+			}
+			return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) {
+				return n.ApproveTrust(ctx, *key, api.TrustApproval{Version: args[0], Approve: approve})
+			}, describeTrust)
+		}
+	}
+}
+
+func describeTrust(s *api.TrustStore) string {
+	var w strings.Builder
+	switch {
+	case s.Unreadable != nil:
+		fmt.Fprintf(&w, "This node cannot read the trust store, and trusts nothing: %s\n", *s.Unreadable)
+	case len(s.Items) == 0:
+		w.WriteString("The trust store is empty, so no chip and no Aadhaar QR code can be authenticated.\n")
+	default:
+		fmt.Fprintf(&w, "Active, with %s:\n", cli.Plural(len(s.Cscas), "CSCA certificate"))
+	}
+	writeTrustItems(&w, " ", s.Items)
+	if p := s.Waiting; p != nil {
+		fmt.Fprintf(&w, "\nPending, proposed by %s at %s:\n", p.ProposedBy, p.ProposedAt.Format(time.RFC3339))
+		writeTrustItems(&w, "-", p.Removed)
+		writeTrustItems(&w, "+", p.Added)
+		if len(p.Countries) > 0 {
+			w.WriteString("\n  CSCAs  added  removed  afterwards\n")
+		}
+		for _, c := range p.Countries {
+			fmt.Fprintf(&w, "  %-5s  %5d  %7d  %10d\n", c.Country, len(c.Added), len(c.Removed), c.After)
+		}
+		writeTrustNotes(&w, p.Notes)
+		fmt.Fprintf(&w, "\nA second person approves it with: gatehouse trust approve %s\n", p.Version)
+	}
+	writeTrustNotes(&w, s.Notes)
+	return w.String()
+}
+
+func writeTrustNotes(w *strings.Builder, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintf(w, "Note: %s.\n", note)
+	}
+}
+
+func writeTrustItems(w *strings.Builder, mark string, all []api.TrustItem) {
+	for _, i := range all {
+		fmt.Fprintf(w, "%s %s: %s, %s to %s", mark, i.Id, trust.Kind(i.Kind).Label(), i.IssuedAt.Format(time.DateOnly), i.ExpiresAt.Format(time.DateOnly))
+		if i.Stale {
+			w.WriteString(", STALE")
+		}
+		fmt.Fprintf(w, "\n    %s\n", i.Name)
+		switch trust.Kind(i.Kind) {
+		case trust.MasterList:
+			fmt.Fprintf(w, "    root %s\n    root's SHA-256 %s\n    %s, %d unusable\n", cli.ValueOr(i.Root, ""), cli.ValueOr(i.RootSha256, ""),
+				cli.Plural(i.Count, "usable certificate"), len(i.Defects))
+		case trust.CRL:
+			fmt.Fprintf(w, "    %s\n", cli.Plural(i.Count, "revoked certificate"))
+		default:
+			fmt.Fprintf(w, "    SHA-256 %s\n", i.Sha256)
+		}
+		for _, defect := range i.Defects {
+			fmt.Fprintf(w, "      %s\n", defect)
+		}
+	}
+}
+
+func describeCSCAs(s *api.TrustStore) string {
+	if len(s.Cscas) == 0 {
+		return "No CSCA of this country is trusted.\n"
+	}
+	var w strings.Builder
+	for _, c := range s.Cscas {
+		fmt.Fprintf(&w, "%s  %s to %s\n  %s\n", c.Sha256, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly), c.Subject)
+	}
+	return w.String()
+}

@@ -1,0 +1,48 @@
+package ui
+
+import "time"
+
+// Trust is the page of the trust store.
+type Trust struct {
+	Form
+	MayChange    bool
+	By, Approver string
+	Approved     time.Time
+	Unreadable   string
+	Notes        []string
+	Items        []TrustItem
+	Countries    []TrustCountry
+	Pending      *TrustChange
+	// RootSHA256 and UIDAI keep the input of a refused import.
+	RootSHA256 string
+	UIDAI      bool
+}
+
+func (*Trust) template() string { return "trust" }
+
+// TrustItem is a master list, a certificate or a CRL.
+type TrustItem struct {
+	ID, Kind, Name, Detail string
+	Change                 string // in a preview: Added or Removed
+	Fingerprint, Root      string // of a list's root, or of a certificate
+	Issued, Expires        time.Time
+	Stale                  bool
+	Defects                []string
+}
+
+// TrustCountry holds the CSCAs of a country, or in a preview those that change.
+type TrustCountry struct {
+	Code                  string
+	CSCAs                 []TrustItem
+	Added, Removed, After int
+}
+
+// TrustChange is the preview of a change that awaits approval.
+type TrustChange struct {
+	Version, By string
+	At          time.Time
+	Own         bool
+	Items       []TrustItem
+	Countries   []TrustCountry
+	Notes       []string
+}
