@@ -271,7 +271,7 @@ func (e *editor) addUIDAI(o object) error {
 func (e *editor) addCRL(o object, cscas []*chip.Certificate) error {
 	l, err := chip.ParseCRL(o.Data)
 	if err != nil {
-		return err
+		return refuse(o.Name, "the CRL cannot be read: %v", err)
 	}
 	signer, err := l.Verify(cscas)
 	if err != nil {

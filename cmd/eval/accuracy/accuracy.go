@@ -62,6 +62,7 @@ func parts() []part {
 		{"mrz", photographsDir, stressFigures(), (*evaluation).stress},
 		{"print", mrzSpecimensDir, printFigures(), (*evaluation).printSpecimens},
 		{"liveness", livenessDir, nil, (*evaluation).liveness},
+		{"trust", masterListsDir, masterListFigures(), (*evaluation).masterLists},
 	}
 }
 

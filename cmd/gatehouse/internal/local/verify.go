@@ -67,6 +67,7 @@ Example:
 			var v VerifyFiles
 			cli.DefineAcceptSpecimens(fs)
 			v.expected.Define(fs)
+			v.trust.define(fs)
 			fs.StringVar(&v.Document, "document", "", "`FILE` with a picture of the document's data page or front")
 			fs.StringVar(&v.Back, "document-back", "", "`FILE` with a picture of the document's back")
 			fs.StringVar(&v.Selfie, "selfie", "", "`FILE` with a picture of the person")
@@ -87,6 +88,7 @@ type VerifyFiles struct {
 	frames                 []string
 	expected               ExpectedFlags
 	chip                   chipFlags
+	trust                  trustFlags
 }
 
 func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, fs *flag.FlagSet, args []string) error {
@@ -101,6 +103,10 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, fs *flag.FlagSet, ar
 	if err != nil {
 		return err
 	}
+	trusted, err := v.trust.load(ctx)
+	if err != nil {
+		return err
+	}
 	rules, err := ruleset.Default()
 	if err != nil {
 		return err
@@ -110,7 +116,7 @@ func (v *VerifyFiles) run(ctx context.Context, c *cli.Call, fs *flag.FlagSet, ar
 		return err
 	}
 	defer e.Close()
-	verifier := measurement.New(e, rules, time.Now)
+	verifier := measurement.New(e, rules, time.Now).WithTrust(trusted)
 	if acceptSpecimens {
 		verifier = verifier.WithSpecimenWaiver()
 	}
