@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/engine/chip/testissuer"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/backup"
 	"gatehouse/store/id"
@@ -89,6 +90,14 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(`{"document":"format: 1"}`)
 	case "approveRules", "approveSettings":
 		body = JSON(`{"change":0,"approve":true}`)
+	case "changeTrust":
+		issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: rand.Text()}) // a known CSCA would propose nothing
+		if err != nil {
+			t.Fatal(err)
+		}
+		body = Form(t, Part{Name: "file", Bytes: issuer.CSCA.Raw})
+	case "approveTrust":
+		body = JSON(`{"version":"lst_01J9ZQ3V7K8M2N4P6R8T0V2X4Z","approve":true}`)
 	case "changeMember":
 		body = JSON(`{"draining":false}`)
 	case "undoRules", "undoSettings", "setQuota", "rebuildGallery", "searchAudit", "exportAudit", "inviteNode", "transferLeadership", "resendWebhook":

@@ -221,7 +221,7 @@ func (f *flags) set() *flag.FlagSet {
 	fs.SetOutput(io.Discard)
 	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, chips, decisions, peers, screening)")
 	fs.StringVar(&f.only,
-		"only", "", "this `PART` alone: of accuracy faces, mrz, print or liveness; of service api, writes, uploads, start, webhooks, capacity, "+
+		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
 			"typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed, "+
 			"again or million")

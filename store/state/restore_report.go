@@ -58,6 +58,8 @@ const (
 	retentionGone
 	listKept
 	listGone
+	trustKept
+	trustGone
 	policyGone
 	quotaGone
 	modelsGone
@@ -98,6 +100,8 @@ var reportKinds = [...]struct{ name, rest string }{
 	retentionGone:    {name: "retention_gone"},
 	listKept:         {name: "list_kept"},
 	listGone:         {name: "list_gone"},
+	trustKept:        {name: "trust_store_kept"},
+	trustGone:        {name: "trust_change_gone"},
 	policyGone:       {name: "policy_gone"},
 	quotaGone:        {name: "quota_gone"},
 	modelsGone:       {name: "models_gone"},

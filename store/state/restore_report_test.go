@@ -13,17 +13,20 @@ import (
 
 const erasureKinds = "subject_erased subject_deleted_by_retention blocklist_entry_removed "
 
+const trustKinds = "trust_store_kept trust_change_gone "
+
 // reportedAs maps each table or meta row that Inherit may change to the kinds, one of which must then be in
 // its report. An empty list marks bookkeeping that no operator has set.
 var reportedAs = map[string]string{
-	"tenants": "tenant_kept keys_kept", "clients": "client_revoked client_kept", "credentials": "client_revoked client_kept",
+	"tenants": trustKinds + "tenant_kept keys_kept", "clients": "client_revoked client_kept", "credentials": "client_revoked client_kept",
 	"users": "user_kept keys_kept", "user_names": "user_kept", "logins": "signed_out", "providers": "identity_provider_kept identity_provider_gone",
 	"webhooks": "webhook_kept webhook_removed", "policies": "keys_kept", "retention": "retention_kept retention_gone", "lists": "list_kept",
 	"holds": "held_subject_erased hold_expired hold_kept", "members": "cluster_kept", "invitations": "cluster_kept",
 	"heads": "audit_log_kept", "leaves": "audit_log_kept", "hashes": "audit_log_kept", "cosignatures": "audit_log_kept",
 	"openings": erasureKinds + "audit_log_kept",
 	"shards":   "keys_kept", "renewals": "keys_kept", "erasures": "keys_kept",
-	"subjects": erasureKinds + "keys_kept relationship_kept list_kept", "blocked": "blocklist_entry_removed", "blobs": erasureKinds + "list_kept",
+	"subjects": erasureKinds + trustKinds + "keys_kept relationship_kept list_kept", "blocked": "blocklist_entry_removed",
+	"blobs":  erasureKinds + trustKinds + "list_kept",
 	"outbox": erasureKinds + "webhook_removed", "given_up": erasureKinds + "webhook_removed", "backlogs": erasureKinds + "webhook_removed",
 	"deadlines":  erasureKinds + "hold_expired hold_kept relationship_kept retention_gone signed_out webhook_removed list_kept",
 	"references": erasureKinds, "sessions": erasureKinds, "results": erasureKinds, "templates": erasureKinds,

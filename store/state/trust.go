@@ -114,7 +114,7 @@ func (h *restoreMerger) mergeTrust() error {
 			return err
 		}
 		if !proto.Equal(then.GetTrust(), now.Trust) || !proto.Equal(then.GetTrustWaiting(), now.TrustWaiting) {
-			h.report.add(tenantKept, now.Id, "trust", "The trust store is the newest one.")
+			h.report.add(trustKept, now.Id, "", "The trust store is the newest one.")
 		}
 		a := h.newApplier(now.Id)
 		for _, v := range trustVersions(then) {
@@ -139,7 +139,7 @@ func (h *restoreMerger) dropTrustProposals() error {
 		if err != nil || t.TrustWaiting == nil {
 			return err
 		}
-		h.report.add(policyGone, t.Id, "trust", "The pending change of the trust store is dropped. Propose it again.")
+		h.report.add(trustGone, t.Id, "", "The pending change of the trust store is dropped. Propose it again.")
 		a := h.newApplier(t.Id)
 		a.deleteTrustVersion(t.TrustWaiting)
 		t.TrustWaiting = nil

@@ -235,7 +235,7 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		}
 		switch r.Operation {
-		case "setup", "transferLeadership", "removeMember", "approveRules", "approveSettings": // they need another node or person
+		case "setup", "transferLeadership", "removeMember", "approveRules", "approveSettings", "approveTrust": // they need another node or person
 			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue

@@ -39,7 +39,7 @@ type evaluation struct {
 
 // part measures one thing on one folder of the data.
 type part struct {
-	kind    string // faces, mrz, print or liveness
+	kind    string // faces, mrz, print, liveness or trust
 	needs   string // subfolder of the data
 	figures []figure.Figure
 	run     func(*evaluation, context.Context) error
@@ -69,7 +69,7 @@ func parts() []part {
 // Options configures a run.
 type Options struct {
 	Data    string // the folder of the evaluation data
-	Only    string // faces, mrz, print or liveness; "": all
+	Only    string // faces, mrz, print, liveness or trust; "": all
 	Doc     string // a Markdown file for the tables; "": none
 	Fresh   bool   // recompute all templates
 	Verbose bool   // print every misread line
@@ -80,7 +80,7 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 	todo := slices.DeleteFunc(parts(), func(p part) bool { return o.Only != "" && p.kind != o.Only })
 	switch {
 	case len(todo) == 0:
-		return fmt.Errorf("%w: --only takes faces, mrz, print or liveness", figure.ErrUsage)
+		return fmt.Errorf("%w: --only takes faces, mrz, print, liveness or trust", figure.ErrUsage)
 	case o.Only != "" && o.Doc != "":
 		return fmt.Errorf("%w: --doc needs all parts, --only leaves some out", figure.ErrUsage)
 	}

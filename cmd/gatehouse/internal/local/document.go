@@ -49,6 +49,8 @@ never trusted. --layout tries a layout file of your own before the built-in layo
 A picture without a document gives an empty result.`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			noText := fs.Bool("no-text", false, "read only the MRZ")
+			var trusted trustFlags
+			trusted.define(fs)
 			var layouts []string
 			fs.Func("layout", "`FILE` with the layout of a document without an MRZ; may be repeated", func(s string) error {
 				layouts = append(layouts, s)
@@ -59,7 +61,11 @@ A picture without a document gives an empty result.`,
 				if err != nil {
 					return err
 				}
-				o := document.Options{Today: time.Now(), Text: document.TextAlways, Layouts: own}
+				anchors, err := trusted.load(ctx)
+				if err != nil {
+					return err
+				}
+				o := document.Options{Today: time.Now(), Text: document.TextAlways, Layouts: own, UIDAI: anchors.UIDAI}
 				if *noText {
 					o.Text = document.TextNever
 				}
