@@ -198,7 +198,8 @@ func (e *editor) addList(o object) error {
 		return refuse(o.Name, "the master list cannot be used: %v", err).WithAdvice("download it again")
 	}
 	item := Item{ID: newID("list", l.Root.Country, ""), Kind: MasterList, Name: l.Signer.Subject, Country: l.Root.Country, SHA256: sumOf(o.Data),
-		Issued: cmp.Or(l.SigningTime, l.Signer.NotBefore), Count: len(l.CSCAs), Root: l.Root.Raw, RootName: clean(l.Root.Subject), RootSHA256: l.Root.Fingerprint()}
+		Issued: cmp.Or(l.SigningTime, l.Signer.NotBefore), Count: len(l.CSCAs), Root: l.Root.Raw, RootName: clean(l.Root.Subject),
+		RootSHA256: l.Root.Fingerprint()}
 	item.Expires = item.Issued.Add(listLifetime)
 	for _, c := range l.CSCAs {
 		item.DER = append(item.DER, c.Raw)
