@@ -151,7 +151,8 @@ func (e *evaluation) readDrawnCards(ctx context.Context, t *printTally) error {
 			return err
 		}
 		f := s.Fields
-		e.printFaults(fmt.Sprint(card, " ", o.Seed), t.add(d, []string{f.Surname, f.GivenNames, f.Birth.ISO, f.Number, cmp.Or(f.Expiry.ISO, document.NoExpiry)}))
+		truth := []string{f.Surname, f.GivenNames, f.Birth.ISO, f.Number, cmp.Or(f.Expiry.ISO, document.NoExpiry)}
+		e.printFaults(fmt.Sprint(card, " ", o.Seed), t.add(d, truth))
 	}
 	return nil
 }

@@ -119,7 +119,7 @@ func (p *page) valueOf(mark *segment) (candidate, bool) {
 	if s := p.neighbour(mark, 1); s != nil && !p.belongsToOther(s, mark, p.stacked(s, -1, maxLeading)) {
 		beside, besideGap = p.candidates(cmp.Or(p.latinLine(s, mark.field), s), mark.field), s.left()-mark.right()
 		// Small letters that follow a caption without a colon may be its translation.
-		doubtful := isName(mark.field) && !mark.isLabel && !isInCapitals(s.text()) && !strings.Contains(s.line.Text, ":") && !strings.Contains(mark.line.Text, ":")
+		doubtful := isName(mark.field) && !mark.isLabel && !isInCapitals(s.text()) && !strings.Contains(mark.line.Text+s.line.Text, ":")
 		if doubtful {
 			besideGap = math.Inf(1)
 		} else if s.line == mark.line && len(beside) > 0 {

@@ -180,7 +180,8 @@ func (p *page) findUnmarkedNumber() {
 			for _, at := range p.findNumbers(s.text(), pattern) {
 				printed := s.text()[at.from:at.to]
 				// Without a pattern of its own, the number must stand alone.
-				if p.patterns[field] != nil || at.value == fold(s.line.Text).key && countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1 {
+				alone := at.value == fold(s.line.Text).key && countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1
+				if p.patterns[field] != nil || alone {
 					found[at.value] = candidate{Value: Value{at.value, printed, p.patterns[field] == nil || s.line.isUnsure()}, in: s}
 				}
 			}

@@ -138,7 +138,8 @@ func isTranslationBefore(text string, startsLine bool) bool {
 
 // looksLikeCaption reports whether a line without a known caption has several languages or ends in a colon.
 func looksLikeCaption(text string) bool {
-	return countFunc(text, unicode.IsDigit) < 2 && countFunc(text, unicode.IsLower) > 3 && (strings.ContainsAny(text, separators) || strings.HasSuffix(text, ":"))
+	return countFunc(text, unicode.IsDigit) < 2 && countFunc(text, unicode.IsLower) > 3 &&
+		(strings.ContainsAny(text, separators) || strings.HasSuffix(text, ":"))
 }
 
 // findCaptions returns the captions in a line. Of those that start at one word, the longest wins, so that
