@@ -197,6 +197,12 @@ func (g *generator) sessionStep() {
 	}
 }
 
+// assignOpenCase makes sure of an assignment, which the random moves are too seldom allowed to make.
+func (g *generator) assignOpenCase() {
+	g.inReview("ses_assigned", triage(2, time.Hour))
+	g.step(g.assign("ses_assigned", "cli_1", "cli_2"))
+}
+
 func (g *generator) caseMove() {
 	who := oneOf(g, staff()...)
 	if g.oneIn(6) {

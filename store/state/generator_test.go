@@ -364,6 +364,8 @@ func TestGenerator(t *testing.T) {
 						t.Errorf("tenant %q, budget %d: %v", g.kind, g.budget, err)
 					} else if n == 0 && runs > 1 {
 						must(t, play(g.sealSegment))
+					} else if n < 4 && g.kind == "" {
+						must(t, play(g.assignOpenCase))
 					}
 					steps.Add(uint64(g.steps))
 					mu.Lock()
