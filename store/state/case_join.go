@@ -367,6 +367,10 @@ func (a *applier) reopenFollowers(c *command.Case) error {
 	if err != nil {
 		return err
 	}
+	t, err := load[command.Tenant](a, tenants, key(c.Tenant))
+	if err != nil {
+		return err
+	}
 	c.Follows, c.Separate = "", false
 	for _, f := range settled[:min(len(settled), 2*maxFollowers)] {
 		k := key(f.Tenant, f.Session)
@@ -378,7 +382,7 @@ func (a *applier) reopenFollowers(c *command.Case) error {
 			return err
 		}
 		a.addStep(f, &command.Step{Action: StepReopen})
-		if f.Separate {
+		if f.Separate || t.Test != "" { // a test tenant may delete the leader's session alone
 			err = a.queueAlone(f)
 		} else {
 			err = a.follow(c, []*command.Case{f})

@@ -167,3 +167,23 @@ func TestUpgradeJoinsDuplicateCases(t *testing.T) {
 	}
 	w.wantSessions("ses_1", state.InReview, state.InReview, state.Approved)
 }
+
+// A test tenant deletes single sessions, so no case there may wait for another.
+func TestReopenedCasesOfATestTenantStayApart(t *testing.T) {
+	w := empty(t)
+	bank := tenant("ten_a")
+	bank.Test = "load"
+	w.ok(w.command(command.Type_FOUND, "", &command.Found{Cluster: "clu_a", Node: "nod_a", SetupCode: hash("code"), Version: 5}))
+	w.ok(w.command(command.Type_SETUP, "", &command.Setup{SetupCode: hash("code"), Tenant: tenant("ten_b"), Admin: admin("ten_b", "cli_b")}))
+	w.ok(w.command(command.Type_CREATE_TENANT, "", &command.CreateTenant{Tenant: bank, Admin: client("ten_a", "cli_admin")}))
+	w.returning("ses_1", state.InReview, "screening.hit")
+	w.returning("ses_2", state.Approved)
+	w.ok(w.imported("un", "lst_1", "", 100, "monday"))
+	w.ok(w.activated("un", "lst_1"))
+	w.decideHit("ses_1", state.Rejected, state.ReasonListed)
+	w.wantSessions("", state.Rejected, state.Rejected)
+	w.ok(w.reopenCase("ses_1", "cli_anna"))
+	if c := w.caseOf("ses_2"); c.State != state.CaseOpen || c.Follows != "" {
+		t.Errorf("the case is %s and follows %q", c.State, c.Follows)
+	}
+}
