@@ -23,6 +23,16 @@ func ShortReason(code string) string {
 		return "Blocklist match"
 	case "blocklist.not_searched", "duplicate.not_searched":
 		return "Face search incomplete"
+	case "chip.copy":
+		return "Possible cloned chip"
+	case "chip.invalid":
+		return "Chip not authentic"
+	case "chip.other_document":
+		return "Chip data differs"
+	case "chip.other_person":
+		return "Chip portrait differs"
+	case "chip.required":
+		return "Chip required"
 	case "connector.failed":
 		return "Connector failed"
 	case "connector.unavailable":
