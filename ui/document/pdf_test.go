@@ -65,7 +65,7 @@ func TestSample(t *testing.T) {
 
 func TestPopplerReadsTheSample(t *testing.T) {
 	if _, err := exec.LookPath("pdftotext"); err != nil {
-		t.Skip("poppler-utils is not installed")
+		t.Fatal("pdftotext is missing: run 'sh cmd/deps.sh test'")
 	}
 	data, _ := renderPDF(t, sample(t), builtInFonts)
 	var complaints bytes.Buffer
