@@ -70,6 +70,9 @@ func expect(t *testing.T, what string, f chip.Files, anchors chip.Anchors, want 
 }
 
 func TestAlgorithms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("nothing here is concurrent")
+	}
 	for n, o := range []testissuer.Options{
 		{}, {Algorithm: testissuer.RSA, Hash: crypto.SHA1}, {Algorithm: testissuer.RSA, Hash: crypto.SHA224},
 		{Algorithm: testissuer.RSA, Hash: crypto.SHA384}, {Algorithm: testissuer.PSS}, {Algorithm: testissuer.PSS, Hash: crypto.SHA512},
@@ -102,6 +105,9 @@ func TestTheTestCSCANeverChanges(t *testing.T) {
 }
 
 func TestNoChangedByteIsAuthentic(t *testing.T) {
+	if testing.Short() {
+		t.Skip("nothing here is concurrent")
+	}
 	for _, a := range []testissuer.Algorithm{testissuer.P256, testissuer.RSA, testissuer.PSS} {
 		i := issuer(testissuer.Options{Algorithm: a})
 		f := answered(i, passport("UTO"))

@@ -28,6 +28,9 @@ const tuesday = 5*week + day + 14*time.Hour + 30*time.Minute
 
 // The first five weeks of an installation hold quiet nights, Monday mornings, and a change to summer time.
 func TestFalseAlarms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("nothing here is concurrent")
+	}
 	const weeks = 5
 	for name, shape := range map[string]func(time.Time) float64{"branches": branches, "online": online} {
 		for _, perHour := range []float64{6, 600, 6000} {
@@ -55,6 +58,9 @@ func TestFalseAlarms(t *testing.T) {
 
 // Each anomaly raises its alarm once, keeps it while it lasts, and ends it afterwards.
 func TestDetection(t *testing.T) {
+	if testing.Short() {
+		t.Skip("nothing here is concurrent")
+	}
 	for _, c := range []struct {
 		name   string
 		kind   watch.Kind
