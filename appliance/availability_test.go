@@ -37,7 +37,9 @@ func TestAvailabilityCountsStoppedAndSealedTime(t *testing.T) {
 	n.Restart(t, func() { n.LoseKeyFile(t) })
 	before := measure()
 	n.Clock.Advance(5 * time.Second)
-	if a := measure(); before.Down < time.Hour || a.Down-before.Down < 5*time.Second || a.Down-before.Down != a.Measured-before.Measured {
+	var a state.Availability
+	testwait.For(t, "the sealed node leads and reports", func() bool { a = measure(); return a.Measured-before.Measured >= 5*time.Second })
+	if before.Down < time.Hour || a.Down-before.Down != a.Measured-before.Measured {
 		t.Errorf("sealed, from %+v to %+v", before, a)
 	}
 }

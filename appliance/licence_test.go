@@ -13,9 +13,11 @@ import (
 )
 
 func TestLicenceByOwnLayout(t *testing.T) {
-	c := appliancetest.Start(t).Tenant(t).Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
+	today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC) // on another day, other dates would be printed and read
+	n := appliancetest.Start(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(today)) })
+	c := n.Tenant(t).Key(t, access.Operator, access.Reviewer, access.TenantAdmin)
 	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: appliancetest.Portrait(t, "samples/obama.jpg"),
-		Today: time.Now(), Font: enginetest.Asset(t, "OCRB.otf")})
+		Today: today, Font: enginetest.Asset(t, "OCRB.otf")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
@@ -27,7 +26,7 @@ func Chip(t testing.TB) chip.Files {
 		return b.Bytes()
 	})
 	lines := specimens.get("chip MRZ", func() []byte {
-		s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: passportSeed, Portrait: Portrait(t, "samples/obama.jpg"), Today: time.Now(),
+		s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: passportSeed, Portrait: Portrait(t, "samples/obama.jpg"), Today: issueDay(),
 			Font: enginetest.Asset(t, "OCRB.otf")})
 		if err != nil {
 			t.Fatal(err)

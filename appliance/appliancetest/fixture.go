@@ -2,6 +2,7 @@ package appliancetest
 
 import (
 	"sync"
+	"time"
 
 	"gatehouse/appliance"
 )
@@ -31,4 +32,5 @@ var (
 	modelConfigs cache[appliance.Config]
 	contracts    cache[*contract]
 	specimens    cache[[]byte]
+	days         cache[time.Time]
 )

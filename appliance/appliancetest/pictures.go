@@ -25,6 +25,9 @@ type Pictures struct {
 // passportSeed selects the name and number in the passport that Evidence returns.
 const passportSeed = 7
 
+// issueDay returns the same time throughout the process, so that a passport and its chip agree across midnight.
+func issueDay() time.Time { return days.get("issue", time.Now) }
+
 // Evidence returns a specimen passport and selfies.
 func Evidence(t testing.TB) Pictures {
 	t.Helper()
@@ -45,7 +48,7 @@ func Portrait(t testing.TB, asset string) *picture.Picture {
 // Passport draws a passport with the portrait. Each seed yields a different name and number.
 func Passport(t testing.TB, portrait *picture.Picture, seed uint64) []byte {
 	t.Helper()
-	s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: seed, Portrait: portrait, Today: time.Now(), Font: enginetest.Asset(t, "OCRB.otf")})
+	s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: seed, Portrait: portrait, Today: issueDay(), Font: enginetest.Asset(t, "OCRB.otf")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -60,9 +61,11 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	n := shared.Node(t)
 	home := n.Tenant(t)
 	p := employ(t, n, home, "Olga Meyer", access.TenantAdmin)
+	tokens := regexp.MustCompile(`[\w-]{24,}`) // random, so they can hold any short word
 	for _, view := range []string{"", "reasons", "review", "fraud", "availability", "cost"} {
 		for _, days := range []string{"1", "365"} {
-			if page := p.get(t, "/console/reports?view="+view+"&days="+days).want(t, 200).has(t, `aria-current="true"`).page; strings.Contains(page, "NaN") {
+			page := p.get(t, "/console/reports?view="+view+"&days="+days).want(t, 200).has(t, `aria-current="true"`).page
+			if strings.Contains(tokens.ReplaceAllString(page, ""), "NaN") {
 				t.Errorf("%s without data:\n%s", view, page)
 			}
 		}
@@ -72,7 +75,7 @@ func TestReportRangesAndMistakes(t *testing.T) {
 	p.get(t, "/console/reports?zone=Berlin").want(t, 400).has(t, "Europe/Berlin")
 	p.get(t, "/console/reports?view=nothing").want(t, 404)
 	branch := employ(t, n, home, "Bea Meyer", access.Operator)
-	page := branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page
+	page := tokens.ReplaceAllString(branch.get(t, "/console/overview").want(t, 200).has(t, "New verification").page, "")
 	if strings.Contains(page, "Fraud") || strings.Contains(page, "Cost") {
 		t.Errorf("a branch sees suspicions or costs:\n%s", page)
 	}

@@ -19,6 +19,7 @@ func TestKYCReport(t *testing.T) {
 	home := shared.Node(t).Tenant(t)
 	officer, auditor := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
 	activateWatchList(t, officer, "w-1,organisation,Utopia Trading")
+	officer.AwaitRescreening(t, "watch")
 	session := doubtful(t, home, 1)[0]
 	path := "/v1/sessions/" + session + "/report"
 	of := officer.Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "case")
