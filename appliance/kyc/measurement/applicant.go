@@ -78,7 +78,7 @@ func (m *Measurements) addApplicantSignals(l *signalList) {
 	}
 	expected := m.work.expected
 	if expected.Name != "" {
-		compare(ruleset.ExpectedName, expected.sameName)
+		compare(ruleset.ExpectedName, func(f *mrz.Fields) bool { return expected.sameName(f) || expected.isNameAsCut(d.MRZ) })
 	}
 	if expected.Birth != "" {
 		compare(ruleset.ExpectedBirth, expected.sameBirth)
@@ -89,6 +89,12 @@ func (m *Measurements) addApplicantSignals(l *signalList) {
 }
 
 func (e ExpectedIdentity) sameName(f *mrz.Fields) bool { return nameOf(f).Matches(e.Name) }
+
+// isNameAsCut reports whether the caller expects the name exactly as the MRZ truncates it, as a system does that has
+// it from an MRZ reader.
+func (e ExpectedIdentity) isNameAsCut(r *mrz.Reading) bool {
+	return r != nil && r.Fields.NameTruncated && personname.Name{Surname: r.Fields.Surname, GivenNames: r.Fields.GivenNames}.Matches(e.Name)
+}
 
 func (e ExpectedIdentity) sameBirth(f *mrz.Fields) bool {
 	return f.Birth.ISO != "" && datesAgree(e.Birth, f.Birth.ISO)
