@@ -12,6 +12,8 @@ import (
 	"gatehouse/appliance/kyc/ruleset/customer"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/document"
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -69,13 +71,15 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "The highest share of prints, screens and masks that may pass as live. It needs models whose rate was measured."},
 
 		{Section: "Documents and eligibility", Path: "documents", Label: "Accepted documents", Layout: Ticked, Otherwise: "all but visas, from any issuer",
+			Preset: slices.DeleteFunc(slices.Clone(ruleset.DocumentTypes()), func(kind string) bool { return kind == document.Visa }),
 			Help:   "To limit a type to some issuers, list their three-letter codes, such as AUT, DEU.",
 			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
 		{Path: "require_chip", Label: "Chip required", Layout: Ticked, Otherwise: "for no document",
 			Help:   "These go to review unless their chip proves them. The trust store must have the issuers' CSCAs.",
 			Inputs: []Input{{Key: "type", Label: "Type", Kind: Choice, Choices: ruleset.DocumentTypes()}, {Key: "issuers", Label: "Issuers", Kind: Codes}}},
-		{Path: "layouts", Label: "Own layouts", Layout: Listed, Otherwise: "only the built-in layouts", Inputs: []Input{{Label: "Layout", Kind: YAML}},
-			Help: "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout."},
+		{Path: "layouts", Label: "Own layouts", Layout: Listed, Otherwise: "only the built-in layouts",
+			Inputs: []Input{{Label: "Layout", Kind: YAML, Order: layout.Keys()}},
+			Help:   "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout."},
 		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
 

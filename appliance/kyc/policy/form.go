@@ -12,8 +12,6 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/engine/document"
 	"gatehouse/store/state"
 )
 
@@ -29,6 +27,8 @@ type Field struct {
 	Keys        int // how many of the first inputs of a Keyed field are keys
 	Inputs      []Input
 	Otherwise   string // the default in words, if the inputs have none
+	// Preset holds the types that an empty list stands for in a Ticked field. If it has any, one must stay ticked.
+	Preset []string
 }
 
 // Layout says how a field's inputs make up its value.
@@ -93,11 +93,9 @@ func (f *Field) rows(value any) (all Rows) {
 	for _, one := range list {
 		all = append(all, f.row(nil, one))
 	}
-	if f.Layout == Ticked && len(all) == 0 {
-		for _, kind := range ruleset.DocumentTypes() {
-			if kind != document.Visa {
-				all = append(all, []string{kind, ""})
-			}
+	if len(all) == 0 {
+		for _, kind := range f.Preset {
+			all = append(all, []string{kind, ""})
 		}
 	}
 	return all
@@ -159,7 +157,7 @@ func (form Form) Write(text []byte, values map[string]Rows) ([]byte, error) {
 // value returns what the document gets for the rows, or nil to omit the setting.
 func (f *Field) value(rows Rows) (any, error) {
 	switch {
-	case len(rows) == 0 && f.Layout == Ticked:
+	case len(rows) == 0 && len(f.Preset) > 0:
 		return nil, errors.New("tick at least one type")
 	case len(rows) == 0:
 		return nil, nil

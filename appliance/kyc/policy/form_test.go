@@ -138,3 +138,16 @@ func TestFormMistakes(t *testing.T) {
 		}
 	}
 }
+
+func TestNoChipIsRequiredUnlessTicked(t *testing.T) {
+	form := newForm(t)
+	for _, text := range []string{"format: 1\n", "format: 1\nrequire_chip: []\n"} {
+		if shown := form.Read([]byte(text)); len(shown["require_chip"].Rows) != 0 || len(shown["documents"].Rows) == 0 {
+			t.Errorf("%q shows chips for %v and accepts %v", text, shown["require_chip"].Rows, shown["documents"].Rows)
+		}
+	}
+	text, err := form.Write([]byte("format: 1\nrequire_chip: [{type: passport}]\n"), map[string]policy.Rows{"require_chip": nil})
+	if err != nil || string(text) != "format: 1\n" {
+		t.Errorf("unticking the last type gives %q, %v", text, err)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -23,6 +24,8 @@ type Input struct {
 	Default string
 	// ZeroIsDefault means that a document's 0 stands for the default.
 	ZeroIsDefault bool
+	// Order lists the members of a YAML object in the order in which they are shown. Others follow.
+	Order []string
 }
 
 // InputKind says how the text of an Input is read.
@@ -58,8 +61,7 @@ func (in *Input) format(value any) string {
 		}
 		return strconv.FormatFloat(value, 'f', -1, 64)
 	case map[string]any:
-		text, _ := json.Marshal(value) // it was decoded from JSON
-		return strings.TrimSpace(string(strictyaml.Blocks(text)))
+		return in.formatObject(value)
 	case []any:
 		var all []string
 		for _, one := range value {
@@ -68,6 +70,18 @@ func (in *Input) format(value any) string {
 		return strings.Join(all, ", ")
 	}
 	return fmt.Sprint(value)
+}
+
+func (in *Input) formatObject(object map[string]any) string {
+	others := slices.DeleteFunc(slices.Sorted(maps.Keys(object)), func(key string) bool { return slices.Contains(in.Order, key) })
+	var members []string
+	for _, key := range slices.Concat(in.Order, others) {
+		if value, ok := object[key]; ok {
+			text, _ := json.Marshal(map[string]any{key: value}) // it was decoded from JSON
+			members = append(members, string(text[1:len(text)-1]))
+		}
+	}
+	return strings.TrimSpace(string(strictyaml.Blocks([]byte("{" + strings.Join(members, ",") + "}"))))
 }
 
 // formatPercent returns a fraction in per cent, without the digits that the multiplication adds.

@@ -171,7 +171,7 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	checkDocuments(d, "documents", s.Documents)
 	checkDocuments(d, "require_chip", s.RequireChip)
-	s.checkLayouts(d)
+	s.checkLayouts(d, around != nil)
 	if age := s.MinimumAge; age != nil && (*age < 0 || *age > maxMinimumAge) {
 		d.AddMistake("minimum_age", "minimum_age must be 0 to %d (0 means no minimum)", maxMinimumAge)
 	}

@@ -16,7 +16,8 @@ var builtinFiles embed.FS
 
 // Catalogue holds the built-in layouts. It is safe for concurrent use.
 type Catalogue struct {
-	layouts []*Layout // in the order in which they are tried, which is that of their files' names
+	layouts   []*Layout // in the order in which they are tried, which is that of their files' names
+	countries countries
 }
 
 // NewCatalogue parses the built-in layouts.
@@ -25,7 +26,7 @@ func NewCatalogue() (*Catalogue, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Catalogue{}
+	c := &Catalogue{countries: newCountries()}
 	for _, name := range names {
 		data, err := builtinFiles.ReadFile(name)
 		if err != nil {

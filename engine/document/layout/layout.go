@@ -6,6 +6,7 @@ package layout
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -96,11 +97,24 @@ type rule struct {
 	Mask     bool     `yaml:"mask"`
 }
 
-// Parse reads a layout file. Its errors name the key that is wrong.
+// Parse reads a layout file. An error about one key wraps a KeyError.
 func Parse(data []byte) (*Layout, error) {
+	l, err := ParseStored(data)
+	if err != nil {
+		return nil, err
+	}
+	if err := l.file.checkCaptions(); err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+	}
+	return l, nil
+}
+
+// ParseStored reads a layout that is already in use. Unlike Parse it accepts a caption under two fields, so that
+// stored settings keep opening.
+func ParseStored(data []byte) (*Layout, error) {
 	l, err := parse(data)
 	if err == nil && len(l.file.Titles) == 0 && l.shows == nil {
-		err = errors.New("titles: give a phrase that is printed on this kind of document and on no other")
+		err = keyErrorf("titles", "give a phrase that is printed on this kind of document and on no other")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
@@ -118,7 +132,7 @@ func parse(data []byte) (*Layout, error) {
 	if err := d.Decode(&f); errors.Is(err, io.EOF) {
 		return nil, errors.New("the file is empty")
 	} else if err != nil {
-		return nil, errors.New(strings.NewReplacer(" in type layout.file", "", " in type layout.rule", "", "layout.", "a ").Replace(err.Error()))
+		return nil, explainDecodeError(data, err)
 	}
 	if err := d.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return nil, errors.New("the file has more than one YAML document: write one file for each layout")
@@ -154,22 +168,22 @@ var (
 func (f *file) check() error {
 	switch {
 	case !namePattern.MatchString(f.Name):
-		return fmt.Errorf("name: %q must have 1 to 64 lower-case letters, digits, hyphens or underscores", f.Name)
+		return keyErrorf("name", "%q must have 1 to 64 lower-case letters, digits, hyphens or underscores", f.Name)
 	case f.Issuer != "" && !mrz.IsKnownCountry(f.Issuer):
-		return fmt.Errorf("issuer: %q is not a three-letter country code of ICAO Doc 9303", f.Issuer)
+		return keyErrorf("issuer", "%q is not a three-letter country code of ICAO Doc 9303", f.Issuer)
 	case len(f.Fields) == 0 && f.Base == "":
-		return errors.New("fields: describe at least one field, or name a base")
+		return keyErrorf("fields", "describe at least one field, or name a base")
 	}
 	for _, key := range slices.Sorted(maps.Keys(f.Words)) {
 		if !wordsPattern.MatchString(key) {
-			return fmt.Errorf("words: %q must be month_01 to month_12, lifelong, male, female, honorifics, headings, "+
+			return keyErrorf("words."+key, "%q must be month_01 to month_12, lifelong, male, female, honorifics, headings, "+
 				"identity_card, residence_permit or a country code", key)
 		}
 		if err := checkPhrases("words."+key, f.Words[key]); err != nil {
 			return err
 		}
 	}
-	return errors.Join(
+	return cmp.Or(
 		checkChoice("type", f.Type, "identity_card", "driving_licence", "residence_permit"),
 		checkChoice("base", f.Base, "captions", "iso-18013", "aamva"),
 		checkChoice("dates", f.Dates, dayFirst, monthFirst),
@@ -177,27 +191,42 @@ func (f *file) check() error {
 		checkPhrases("titles", f.Titles))
 }
 
+// checkCaptions refuses a caption under two fields, of which only one could get the value.
+func (f *file) checkCaptions() error {
+	fields := map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(f.Fields)) {
+		for _, phrase := range f.Fields[name].Captions {
+			key := fold(phrase).key
+			if first, ok := fields[key]; ok && first != name {
+				return keyErrorf("fields."+name+".captions", "%q is also a caption of %s: keep it under one field", phrase, first)
+			}
+			fields[key] = name
+		}
+	}
+	return nil
+}
+
 func (r rule) check(name string) error {
 	key := "fields." + name
 	for _, label := range r.Labels {
 		if !labelPattern.MatchString(label) {
-			return fmt.Errorf("%s.labels: %q must be a field number such as 1 or 4b", key, label)
+			return keyErrorf(key+".labels", "%q must be a field number such as 1 or 4b", label)
 		}
 	}
 	switch {
 	case name == "":
-		return errors.New("fields: a field has no name")
+		return keyErrorf("fields", "a field has no name")
 	case len(r.Labels)+len(r.Captions) == 0 && r.Above+r.Anywhere+r.Pattern == "":
-		return fmt.Errorf("%s: give labels, captions, above, anywhere or pattern", key)
+		return keyErrorf(key, "give labels, captions, above, anywhere or pattern")
 	case r.Mask && (r.Pattern == "" || name != Number):
-		return fmt.Errorf("%s.mask: only a number with a pattern can be masked", key)
+		return keyErrorf(key+".mask", "only a number with a pattern can be masked")
 	case r.Above != "" && name != fullName:
-		return fmt.Errorf("%s.above: only the field name can be found by its position", key)
+		return keyErrorf(key+".above", "only the field name can be found by its position")
 	case r.Pattern+r.Anywhere != "" && name != Number && name != personalNumber:
-		return fmt.Errorf("%s: only number and personal_number take pattern and anywhere", key)
+		return keyErrorf(key, "only number and personal_number take pattern and anywhere")
 	}
-	return errors.Join(
-		checkChoice("fields", name, Surname, GivenNames, fullName, Birth, Number, personalNumber, Expiry, Issued, Sex, other),
+	return cmp.Or(
+		checkChoice(key, name, Surname, GivenNames, fullName, Birth, Number, personalNumber, Expiry, Issued, Sex, other),
 		checkChoice(key+".above", r.Above, "address", Birth),
 		checkPhrases(key+".captions", r.Captions))
 }
@@ -206,16 +235,16 @@ func checkChoice(key, value string, choices ...string) error {
 	if value == "" || slices.Contains(choices, value) {
 		return nil
 	}
-	return fmt.Errorf("%s: %q must be one of %s", key, value, strings.Join(choices, ", "))
+	return keyErrorf(key, "%q must be one of %s", value, strings.Join(choices, ", "))
 }
 
 func checkPhrases(key string, phrases []string) error {
 	if len(phrases) > maxPhrases {
-		return fmt.Errorf("%s: the list has %d phrases, and the limit is %d", key, len(phrases), maxPhrases)
+		return keyErrorf(key, "the list has %d phrases, and the limit is %d", len(phrases), maxPhrases)
 	}
 	for i, p := range phrases {
 		if len(p) > maxPhrase || fold(p).key == "" {
-			return fmt.Errorf("%s: phrase %d must have Latin letters or digits, and at most %d bytes", key, i+1, maxPhrase)
+			return keyErrorf(key, "phrase %d must have Latin letters or digits, and at most %d bytes", i+1, maxPhrase)
 		}
 	}
 	return nil
@@ -227,18 +256,18 @@ func compilePattern(key, pattern string) (*regexp.Regexp, error) {
 		return nil, nil
 	}
 	if len(pattern) > maxPattern {
-		return nil, fmt.Errorf("%s: the pattern has %d bytes, and the limit is %d", key, len(pattern), maxPattern)
+		return nil, keyErrorf(key, "the pattern has %d bytes, and the limit is %d", len(pattern), maxPattern)
 	}
 	alone, err := regexp.Compile(pattern)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", key, err)
+		return nil, keyErrorf(key, "%v", err)
 	}
 	if alone.MatchString("") {
-		return nil, fmt.Errorf("%s: the pattern matches an empty text", key)
+		return nil, keyErrorf(key, "the pattern matches an empty text")
 	}
 	re, err := regexp.Compile(`(?:^|[^0-9A-Z])(` + pattern + `)(?:$|[^0-9A-Z])`)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", key, err)
+		return nil, keyErrorf(key, "%v", err)
 	}
 	return re, nil
 }

@@ -62,7 +62,12 @@ func TestParseNamesWhatIsWrong(t *testing.T) {
 		"fields.other.labels":        with("captions: [Sponsor]", "labels: [first]"),
 		"fields.number.pattern: err": with(`{7}`, `(`),
 		"matches an empty text":      with(`[A-Z]{3}\d{7}`, `\d*`),
-		"words: ":                    ownLayout + "words: {month_13: [Undecimber]}",
+		`line 6: unknown key "title"; did you mean "titles"?`: with("titles:", "title:"),
+		`fields.name: unknown key "caption"`:                  with("captions: [Elector]", "caption: [Elector]"),
+		"line 10: fields.name.captions must be a list":        with("[Elector]", "Elector"),
+		"one_sided must be true or false":                     with("true", "maybe"),
+		"also a caption of name":                              with("Sponsor", "ELECTOR"),
+		"words.month_13: ":                                    ownLayout + "words: {month_13: [Undecimber]}",
 	} {
 		if _, err := Parse([]byte(file)); !errors.Is(err, ErrInvalid) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want an error with %q", err, want)

@@ -127,7 +127,6 @@ func isSameStyle(a, b *segment) bool {
 // latinLine returns the line below s if it repeats in Latin script the name that s has in Cyrillic or Greek. The
 // recogniser reads those scripts as the Latin letters that look like them, or not at all.
 func (p *page) latinLine(s *segment, field string) *segment {
-	const lookAlikes = "ABCEHIKMNOPRTXY"
 	if !isName(field) || s.isMark() || field == Surname && !p.hasMark(GivenNames) {
 		return nil
 	}

@@ -8,20 +8,22 @@ import (
 // fewForeign is the number of letters of another script that a pattern is not misread as.
 const fewForeign = 6
 
+// fewCaptions is the number of captions that other text is not misread as.
+const fewCaptions = 2
+
 // outcome judges a side by its fields and by all its lines, the illegible ones too.
 func (p *page) outcome(r Reading, lines []Line) Outcome {
 	const (
-		fewLines    = 3
-		fewCaptions = 2
-		clearScore  = 0.9
-		fewDigits   = 6 // of a date or a number
+		fewLines   = 3
+		clearScore = 0.9
+		fewDigits  = 6 // of a date or a number
 	)
 	has := func(field string) bool { return r.Fields[field].Value != "" }
 	if has(Surname) && (has(Birth) || has(Number)) {
 		return Found
 	}
 	lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.W < 2*l.H })
-	var latin, foreign, clear, numbers, captions int
+	var latin, foreign, clear, numbers int
 	for _, l := range lines {
 		if l.Score < clearScore {
 			continue
@@ -36,12 +38,7 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 			numbers++
 		}
 	}
-	for _, s := range p.segments {
-		if s.isMark() && !s.isLabel && s.field != translation && s.to-s.from > 3 {
-			captions++
-		}
-	}
-	known := captions >= fewCaptions || r.Type != ""
+	known := p.countCaptions() >= fewCaptions || r.Type != ""
 	switch {
 	case foreign >= fewForeign && 2*foreign > latin:
 		return UnsupportedScript
@@ -55,6 +52,15 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 		return UnknownLayout
 	}
 	return NoDocument
+}
+
+func (p *page) countCaptions() (n int) {
+	for _, s := range p.segments {
+		if s.isMark() && !s.isLabel && s.field != translation && s.to-s.from > 3 {
+			n++
+		}
+	}
+	return n
 }
 
 // scriptOf names the script other than Latin that most letters are in, or returns "" if there are hardly any.

@@ -12,9 +12,10 @@ import (
 // page is one side of a document while it is read with one layout.
 type page struct {
 	*rules
-	segments []*segment // from top to bottom
-	today    time.Time
-	found    map[string]candidate
+	segments  []*segment // from top to bottom
+	countries countries
+	today     time.Time
+	found     map[string]candidate
 
 	monthFirst, orderInDoubt bool
 }

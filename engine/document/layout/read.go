@@ -3,6 +3,7 @@ package layout
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -29,14 +30,19 @@ func (c *Catalogue) Read(lines []Line, own []*Layout, today time.Time) Reading {
 	legible := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Score < minLegible })
 	all := slices.Concat(own, c.layouts)
 	l := all[slices.IndexFunc(all, func(l *Layout) bool { return l.applies(legible) })] // The last one always applies.
-	p := &page{rules: c.rulesOf(l), today: today, found: map[string]candidate{}}
+	p := &page{rules: c.rulesOf(l), countries: c.countries, today: today, found: map[string]candidate{}}
 	for i := range legible {
 		legible[i].Text = strings.NewReplacer("：", ":", "／", "/", "，", ",", "（", "(", "）", ")").Replace(legible[i].Text)
 		p.segments = append(p.segments, p.split(&legible[i])...)
 	}
 	r := p.read()
 	r.Layout, r.Outcome = l.Name, p.outcome(r, lines)
+	if p.hasOnlyForeignNames(lines, len(l.file.Titles) > 0) {
+		r.Outcome = UnsupportedScript
+	}
 	if r.Outcome == UnsupportedScript {
+		delete(r.Fields, Surname)
+		delete(r.Fields, GivenNames)
 		r.Script = scriptOf(legible)
 	}
 	return r
@@ -192,6 +198,9 @@ func (p *page) findUnmarkedNumber() {
 			}
 		}
 	}
+	if c, ok := p.findSignedNumber(); ok && p.found[Number].in == nil && !p.hasMark(Number) {
+		p.found[Number] = c
+	}
 	// A document that may have a number of its own is not identified by the personal number.
 	rival := slices.ContainsFunc(p.segments, func(s *segment) bool {
 		return s.owner == nil && s != p.found[personalNumber].in && len(p.candidates(s, Number)) > 0 && countFunc(s.text(), unicode.IsDigit) > 6
@@ -200,6 +209,35 @@ func (p *page) findUnmarkedNumber() {
 		c.Unsure = true
 		p.found[Number] = c
 	}
+}
+
+// numberSign matches N°, Nº, No. or Nr. at the start of a line, alone or in front of a number.
+var numberSign = regexp.MustCompile(`^N(?:\.? ?[°º]|[oOr]\b)[.: ]*((?:[A-Z]{1,3}[- ]?)?\d[-./ A-Z\d]*)?$`)
+
+// findSignedNumber returns the only number that a bare number sign announces. The sign is no caption, as it also
+// stands in addresses and in front of other numbers.
+func (p *page) findSignedNumber() (candidate, bool) {
+	const fewestDigits = 6 // more than a house number or most postcodes have
+	var found []candidate
+	for _, s := range p.segments {
+		m := numberSign.FindStringSubmatch(s.line.Text)
+		if m == nil || s.isMark() || s.owner != nil || s.prev != nil || s.next != nil {
+			continue
+		}
+		values := p.candidates(&segment{line: s.line, from: len(s.line.Text) - len(m[1]), to: s.to}, Number)
+		if c, ok := p.valueOf(&segment{line: s.line, to: s.to, field: Number}); ok && m[1] == "" && c.in.owner == nil {
+			values = append(values, c)
+		}
+		for _, c := range values {
+			if c.Unsure = true; countFunc(c.Value.Value, unicode.IsDigit) >= fewestDigits {
+				found = append(found, c)
+			}
+		}
+	}
+	if len(found) != 1 {
+		return candidate{}, false
+	}
+	return found[0], true
 }
 
 // dropImpossibleDates removes both of two dates that are in the wrong order, as either may be the wrong one.
@@ -232,12 +270,13 @@ func (p *page) typeByTitle() string {
 // issuerByHeading returns the country that is named above the first field, if there is only one. Further down,
 // a country is the holder's nationality or place of birth.
 func (p *page) issuerByHeading() string {
-	issuer := ""
+	issuer, state := "", ""
 	for _, s := range p.segments {
 		if isName(s.field) || s.field == Birth || len(p.findDates(s.text())) > 0 {
 			break
 		}
 		text := fold(s.line.Text)
+		state = cmp.Or(state, p.countries.findState(text))
 		for code, names := range p.words {
 			if code != issuer && unicode.IsUpper(rune(code[0])) && text.has(names) {
 				if issuer != "" {
@@ -247,5 +286,5 @@ func (p *page) issuerByHeading() string {
 			}
 		}
 	}
-	return issuer
+	return cmp.Or(issuer, state)
 }

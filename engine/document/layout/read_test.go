@@ -239,6 +239,25 @@ var cards = []struct{ name, card, want string }{
 		Surname: DOE
 		Date of birth: 01.02.2020
 		Date of expiry: 01.02.2010`, "captions||DOE||||"},
+	{"a bare number sign above the number", `
+		REPÚBLICA DE MOÇAMBIQUE BILHETE DE IDENTIDADE
+		Nome
+		ANA MACUÁCUA
+		N°
+		110100234567B`, "captions|MOZ|ANA MACUÁCUA|||110100234567B|"},
+	{"a bare number sign in front of the number", `
+		REPÚBLICA DA GUINÉ-BISSAU
+		Nº 123456789
+		Nome: ANA GOMES`, "captions|GNB|ANA GOMES|||123456789|"},
+	{"a house number and a country that is not the issuer", `
+		TURKISH REPUBLIC OF NORTHERN CYPRUS
+		JORDAN
+		Name: ANN LEE
+		No. 12345`, "captions||ANN LEE||||"},
+	{"a caption outranks a number sign", `
+		REPUBLIC OF THE GAMBIA
+		N° 99999999
+		Card No: 12345678`, "captions|GMB||||12345678|"},
 	{"KTP", `
 		NIK               : 3201O10203800001
 		Nama              : SITI NURHALIZA, S.PD
@@ -308,6 +327,32 @@ func TestOutcomes(t *testing.T) {
 	} {
 		if got := catalogue.Read(linesOf(card), nil, today).Outcome; got != want {
 			t.Errorf("%q: %s, want %s", card, got, want)
+		}
+	}
+}
+
+func TestLookAlikesAreNoNames(t *testing.T) {
+	catalogue := newCatalogue(t)
+	// An underscore takes the room of a letter that the recogniser dropped.
+	for top, want := range map[string]string{
+		"1.__________\n2. B_A _______OA__":                          "unsupported_script  ",
+		"D_________ D________\n1.__________\n2. BEPA":               "unsupported_script  ",
+		"____________\n1. COKOOBA\n2. BEPA\n4c)________":            "unsupported_script  ",
+		"1. ΠAΠAΔOΠOYΛOY\n2. EΛENH ΣOΦIA":                           "unsupported_script  ",
+		"PERMIS DE CONDUIRE\n1.__________\n2. BEPA\n4c)________":    "unsupported_script  ",
+		"1. KOCH\n2. EMMA":                                          "found KOCH EMMA",
+		"DRIVING LICENCE\n1. KOCH\n2. TOM\n7.________\n4c.________": "found KOCH TOM",
+		"____________\n1. KOX/KOH\n2. AHHA/ANNA\n4c)________":       "found KOH ANNA",
+		"____________\n1. SOKOLOVA\n2. ANNA\n4c)________":           "found SOKOLOVA ANNA",
+		"DRIVING LICENCE\n1.__________\n2. EMMA":                    "unknown_layout  EMMA",
+	} {
+		lines := linesOf(top + "\n3. 12.08.1984\n4b. 03.04.2031\n5. 281234567")
+		for i := range lines {
+			lines[i].Text = strings.ReplaceAll(lines[i].Text, "_", "")
+		}
+		r := catalogue.Read(lines, nil, today)
+		if got := string(r.Outcome) + " " + r.Fields[Surname].Value + " " + r.Fields[GivenNames].Value; got != want || r.Fields[Birth].Value == "" {
+			t.Errorf("%q: got %q, want %q; %v", top, got, want, r.Fields)
 		}
 	}
 }
