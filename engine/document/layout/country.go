@@ -1,29 +1,25 @@
 package layout
 
 import (
+	_ "embed"
 	"regexp"
-
-	"golang.org/x/text/language"
-	"golang.org/x/text/language/display"
-
-	"gatehouse/engine/document/mrz"
+	"strings"
 )
+
+// countryNames has a folded name and a code in each line. TestCountryNamesFollowCLDR writes it, because importing
+// CLDR's names would add megabytes in other languages to the binary.
+//
+//go:embed countries.txt
+var countryNames string
 
 // countries holds the codes of countries by their folded names.
 type countries map[string]string
 
-// newCountries collects the names in the languages that many states share. It names each dictionary, so that the
-// linker drops the megabytes of the others.
 func newCountries() countries {
 	all := countries{}
-	for _, d := range []*display.Dictionary{display.English, display.French, display.Spanish, display.Portuguese, display.EuropeanPortuguese} {
-		for _, region := range language.Supported.Regions() {
-			// The Republic of China and the People's Republic of China are two issuers.
-			if name, code := fold(d.Regions().Name(region)).key, region.ISO3(); name != "" && code != "CHN" && region.Canonicalize() == region &&
-				mrz.IsKnownCountry(code) {
-				all[name] = code
-			}
-		}
+	for line := range strings.Lines(countryNames) {
+		name, code, _ := strings.Cut(strings.TrimSpace(line), " ")
+		all[name] = code
 	}
 	return all
 }

@@ -48,5 +48,5 @@ func (p *page) hasOnlyForeignNames(lines []Line, titled bool) bool {
 func (l *Line) isUnread() bool {
 	const minWidth = 4 // heights
 	return l.W >= minWidth*l.H && float64(len([]rune(l.Text))) < l.W/l.H ||
-		countFunc(l.Text, func(r rune) bool { return unicode.In(r, unicode.Cyrillic, unicode.Greek) }) > 1
+		countFunc(l.Text, func(r rune) bool { return unicode.In(r, unicode.Cyrillic, unicode.Greek) }) > 0
 }

@@ -340,6 +340,7 @@ func TestLookAlikesAreNoNames(t *testing.T) {
 		"____________\n1. COKOOBA\n2. BEPA\n4c)________":            "unsupported_script  ",
 		"1. ΠAΠAΔOΠOYΛOY\n2. EΛENH ΣOΦIA":                           "unsupported_script  ",
 		"PERMIS DE CONDUIRE\n1.__________\n2. BEPA\n4c)________":    "unsupported_script  ",
+		"AΔEIA OΔHTHΣHΣ\n1. NIKOΛAOY\n2. MAPIA":                     "unsupported_script  ",
 		"1. KOCH\n2. EMMA":                                          "found KOCH EMMA",
 		"DRIVING LICENCE\n1. KOCH\n2. TOM\n7.________\n4c.________": "found KOCH TOM",
 		"____________\n1. KOX/KOH\n2. AHHA/ANNA\n4c)________":       "found KOH ANNA",
