@@ -26,7 +26,8 @@ LONGEST     := ./cmd/gatehouse ./appliance
 # Only 'make chaos' runs them.
 RELEASES    := ^(TestMixedReleases|TestEverythingBesideTheRelease|TestUpgradeFromVersion1|TestUpgradeFromTheRelease|TestStagingIsCutOff|TestStuckCluster)$$
 SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/sandbox/*.[ch] engine/document/*.[ch]) \
-               appliance/api/openapi.yaml appliance/api/api.html $(wildcard appliance/kyc/ruleset/*.json) appliance/api/released/openapi.json $(wildcard appliance/kyc/ruleset/customer/*.json) appliance/ops/auditlog/report/report.html ui/printable/style.css appliance/diagnostics/loadtest/page.html go.mod go.sum
+               appliance/api/openapi.yaml appliance/api/api.html $(wildcard appliance/kyc/ruleset/*.json) appliance/api/released/openapi.json $(wildcard appliance/kyc/ruleset/customer/*.json) appliance/ops/auditlog/report/report.html ui/printable/style.css appliance/diagnostics/loadtest/page.html \
+               $(wildcard engine/document/layout/builtin/*.yaml) engine/document/layout/countries.txt go.mod go.sum
 
 # The race detector runs on every package except ALONE, which have no concurrency.
 # The SLOW ones take minutes with it, so they are left to 'make chaos'.

@@ -8,10 +8,10 @@ type FormValue struct{ Name, Value, Error string }
 // FileField is the form field for one evidence slot.
 type FileField struct {
 	FormValue
-	Label, Icon, Hint string
+	Label, Icon, Hint  string
 	Required, Multiple bool
-	Retake            string // why the previous file was refused, if it was
-	TriesLeft         int
+	Retake             string // why the previous file was refused, if it was
+	TriesLeft          int
 }
 
 // NewVerification is the form with which staff upload a customer's pictures.
@@ -21,7 +21,7 @@ type NewVerification struct {
 	Consent, Version, Channel, When, Day   FormValue
 	Channels                               []Option
 	Files                                  []FileField
-	Chip FileField
+	Chip                                   FileField
 	Formats                                string
 }
 

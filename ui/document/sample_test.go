@@ -15,7 +15,7 @@ import (
 
 // names are written in the scripts of the built-in fonts.
 var names = []string{"Nguyễn Thị Phượng", "Şükrü Çağlayan Łęcka", "Ελένη Παπαδοπούλου", "Љиљана Їжакевич Қасымова",
-	"محمد عبد السلام", "علی‌رضا پژمان ٹھاکر", "שרה בת אברהם"}
+	"محمد عبد السلام", "علی\u200cرضا پژمان ٹھاکر", "שרה בת אברהם"}
 
 func pngFile(t testing.TB, width, height int) []byte {
 	img := image.NewNRGBA(image.Rect(0, 0, width, height))

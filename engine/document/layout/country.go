@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// countryNames has a folded name and a code in each line. TestCountryNamesFollowCLDR writes it, because importing
+// countryNames has a folded name and a code in each line, from Unicode CLDR. TestCountryNamesFollowCLDR writes it, because importing
 // CLDR's names would add megabytes in other languages to the binary.
 //
 //go:embed countries.txt
