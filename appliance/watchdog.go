@@ -8,10 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/web/https"
@@ -86,6 +88,11 @@ func (n *Node) clockLag() time.Duration {
 // runHealthChecks updates the alarms and compares the nodes' states and clocks until ctx is done. It
 // quarantines this node if its state differs from the majority's.
 func (n *Node) runHealthChecks(ctx context.Context) {
+	var beside sync.WaitGroup
+	defer beside.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	beside.Go(func() { n.watchTrust(ctx) })
 	var migration models.Watcher
 	tick := time.NewTicker(healthCheckInterval)
 	defer tick.Stop()
@@ -155,6 +162,33 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// watchTrust updates the alarms about trust stores until ctx is done. It runs beside the other checks, because loading
+// a store may wait for another node.
+func (n *Node) watchTrust(ctx context.Context) {
+	tick := time.NewTicker(healthCheckInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if a, err := n.trustAlarms(ctx); err == nil { // the state reports its own errors
+			n.watchdog.SetAlarm(watch.TrustStale, a.Stale != "", a.Stale)
+			n.watchdog.SetAlarm(watch.TrustUnreadable, a.Unreadable != "", a.Unreadable)
+		}
+	}
+}
+
+// trustAlarms falls back on the state while the node is sealed and cannot decrypt the stores.
+func (n *Node) trustAlarms(ctx context.Context) (a trust.Alarms, err error) {
+	if n.open.Load() && !n.seal.Sealed() {
+		return n.kyc.Trust.Alarms(ctx)
+	}
+	err = n.state.View(func(v *state.View) error { a.Stale, err = v.DescribeStaleTrust(v.Time()); return err })
+	return a, err
 }
 
 // gpuProblem describes the first GPU that has a problem, or returns "".

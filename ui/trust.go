@@ -11,6 +11,7 @@ type Trust struct {
 	Unreadable   string
 	Notes        []string
 	Items        []TrustItem
+	CSCAs        int // of all countries
 	Countries    []TrustCountry
 	Pending      *TrustChange
 	// RootSHA256 and UIDAI keep the input of a refused import.
@@ -22,12 +23,12 @@ func (*Trust) template() string { return "trust" }
 
 // TrustItem is a master list, a certificate or a CRL.
 type TrustItem struct {
-	ID, Kind, Name, Detail string
-	Change                 string // in a preview: Added or Removed
-	Fingerprint, Root      string // of a list's root, or of a certificate
-	Issued, Expires        time.Time
-	Stale                  bool
-	Defects                []string
+	ID, Kind, Name, Detail     string
+	Change                     string // in a preview: To add or To remove
+	Fingerprint, Root          string // of a list's root, or of a certificate
+	Issued, Expires            time.Time
+	Stale, Expired, Distrusted bool
+	Defects                    []string
 }
 
 // TrustCountry holds the CSCAs of a country, or in a preview those that change.

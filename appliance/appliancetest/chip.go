@@ -18,6 +18,12 @@ import (
 // Chip returns the files of the chip in the passport that Evidence returns, without a response.
 func Chip(t testing.TB) chip.Files {
 	t.Helper()
+	return ChipOf(t, testIssuer(t))
+}
+
+// ChipOf returns the same chip as Chip, signed by another issuer.
+func ChipOf(t testing.TB, issuer *testissuer.Issuer) chip.Files {
+	t.Helper()
 	portrait := specimens.get("chip portrait", func() []byte {
 		var b bytes.Buffer
 		if err := specimen.WriteJPEG(&b, Portrait(t, "samples/obama.jpg").FitWithin(480), 85); err != nil {
@@ -33,7 +39,7 @@ func Chip(t testing.TB) chip.Files {
 		}
 		return []byte(strings.Join(s.Lines, "\n"))
 	})
-	files, err := testIssuer(t).Issue(testissuer.Document{MRZ: strings.Fields(string(lines)), Portrait: portrait})
+	files, err := issuer.Issue(testissuer.Document{MRZ: strings.Fields(string(lines)), Portrait: portrait})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -30,6 +30,7 @@ const (
 	ListStale           Kind = "list_stale"
 	ListOutdated        Kind = "list_outdated"
 	TrustStale          Kind = "trust_stale"
+	TrustUnreadable     Kind = "trust_unreadable"
 	ErasureLate         Kind = "erasure_late"
 
 	CommandFault       Kind = "command_fault"
@@ -63,7 +64,8 @@ func AnomalyKinds() []Kind {
 func Kinds() []Kind {
 	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
-		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale}
+		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
+		TrustUnreadable}
 }
 
 // Alarm reports that an alarm was raised or cleared.
@@ -127,6 +129,8 @@ func (k Kind) Description() string {
 	case TaskParked:
 		return "A scheduled task, such as an expiry or the rest of an erasure, ran into a defect in this release's rules. It is retried daily; " +
 			"all other tasks continue. A parked erasure is not complete."
+	case TrustUnreadable:
+		return "This node cannot load a tenant's trust store, so it authenticates no chip and no Aadhaar QR code for that tenant."
 	case TrustStale:
 		return "A master list or a CRL in a trust store is stale, or UIDAI's certificates have expired. New documents may not be recognised, and " +
 			"a recently revoked signer is still trusted."
@@ -218,6 +222,8 @@ func (k Kind) Advice() string {
 	case TaskParked:
 		return "If 'gatehouse cluster status' offers it, run 'gatehouse cluster finalise': it repairs known defects and retries the task at once. " +
 			"Otherwise send the vendor a support bundle, and tell your data protection officer if an erasure is named."
+	case TrustUnreadable:
+		return "Check that this node reaches the others. If no node can read the store, run 'gatehouse trust remove all' and import the files again."
 	case TrustStale:
 		return "'gatehouse trust status' names the stale items. Import their current files with 'gatehouse trust import', and have a colleague approve them."
 	case ApproversRelated:

@@ -53,6 +53,8 @@ const NonceSize = 8
 type Anchors struct {
 	CSCAs []*Certificate // self-signed and link certificates, each trusted by itself
 	CRLs  []*CRL         // each counts only if a CSCA of the signer's country signed it
+	// Distrusted holds keys that certify nothing, even if a chip brings a link certificate from a trusted CSCA to them.
+	Distrusted []*Certificate
 }
 
 // Result describes a chip. MRZ, Portrait and FullName are set only if it is Authentic, so that they cannot be used by mistake.

@@ -106,9 +106,12 @@ func (r *Result) checkHashes(s *signedData, f Files) (map[string][]byte, error) 
 }
 
 func (r *Result) checkSigner(s *signedData, anchors Anchors, issuer string) error {
-	c, err := findChain(s.signer, anchors.CSCAs, s.certificates)
+	c, err := findChain(s.signer, slices.Concat(anchors.Distrusted, anchors.CSCAs), s.certificates)
 	if err != nil {
 		return err
+	}
+	if slices.Contains(anchors.Distrusted, c.anchor) {
+		return fmt.Errorf("%w: the key of %q is distrusted", ErrUnknownCSCA, c.anchor.Subject)
 	}
 	r.CSCA = c.anchor
 	if r.CRLChecked, err = c.checkRevocation(s.signer, anchors); err != nil {

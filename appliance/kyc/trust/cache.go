@@ -28,6 +28,7 @@ type loaded struct {
 	set      *Set
 	err      error
 	failedAt time.Time
+	probed   bool // only the alarms have met err
 }
 
 // Trust returns what the tenant trusts. If this node cannot load that, it trusts nothing: an earlier version
@@ -46,6 +47,12 @@ func (s *Service) Trust(ctx context.Context, tenant string) measurement.Trust {
 
 // load returns a version of t, which is parsed only once. v may be nil.
 func (s *Service) load(ctx context.Context, t *command.Tenant, v *command.TrustVersion) (*Set, error) {
+	return s.loadOrProbe(ctx, t, v, false)
+}
+
+// loadOrProbe is load, but the failure of a probe delays only other probes. A probe may run before a starting node
+// reaches the others, and that must not cost a verification its chip.
+func (s *Service) loadOrProbe(ctx context.Context, t *command.Tenant, v *command.TrustVersion, probe bool) (*Set, error) {
 	if v == nil {
 		return &Set{}, nil
 	}
@@ -54,7 +61,7 @@ func (s *Service) load(ctx context.Context, t *command.Tenant, v *command.TrustV
 		return nil, err
 	}
 	defer l.lock.Release(1)
-	if l.set != nil || l.err != nil && s.store.Now().Sub(l.failedAt) < retryDelay {
+	if l.set != nil || l.err != nil && (probe || !l.probed) && s.store.Now().Sub(l.failedAt) < retryDelay {
 		return l.set, l.err
 	}
 	set, err := s.read(ctx, t.Id, v)
@@ -64,7 +71,7 @@ func (s *Service) load(ctx context.Context, t *command.Tenant, v *command.TrustV
 	if err != nil {
 		s.store.Log.Error("a version of the trust store cannot be loaded, so nothing in it is trusted", "tenant", t.Id, "version", v.Id, "error", err)
 	}
-	l.set, l.err, l.failedAt = set, err, s.store.Now()
+	l.set, l.err, l.failedAt, l.probed = set, err, s.store.Now(), probe
 	return set, err
 }
 

@@ -37,9 +37,10 @@ type Change struct {
 // editor applies a Change to a copy of a version's content.
 type editor struct {
 	content
-	now   time.Time
-	roots []*chip.Certificate
-	pins  []string
+	now        time.Time
+	roots      []*chip.Certificate
+	pins       []string
+	distrusted distrusts
 }
 
 // apply returns the changed set. A file that cannot be used is a problem that names it.
@@ -53,6 +54,11 @@ func (s *Set) apply(ctx context.Context, c Change, now time.Time) (*Set, error) 
 			return nil, err
 		}
 	}
+	var err error
+	if e.distrusted, err = e.parseDistrusts(); err != nil {
+		return nil, err
+	}
+	e.Items = slices.DeleteFunc(e.Items, func(item Item) bool { return item.Kind == MasterList && e.distrusted.find(item) != "" })
 	var u unpacker
 	for _, f := range c.Files {
 		if err := u.add(f, false); err != nil {
@@ -155,12 +161,16 @@ func (e *editor) remove(s *Set, id string) error {
 		return nil
 	}
 	sum, _ := parseFingerprint(id)
-	i := slices.IndexFunc(s.cscas, func(c *chip.Certificate) bool { return c.Fingerprint() == sum })
-	if i < 0 {
+	c := s.findCertificate(sum)
+	if c == nil {
 		return problem.New(problem.BadValue, "the trust store has no item and no CSCA %.80q", id).WithField("remove").
 			WithAdvice("give the id of an item, or the whole SHA-256 fingerprint of a CSCA")
 	}
-	return e.put(id, certificateItem(Distrusted, s.cscas[i]))
+	if by := s.distrusted.find(certificateItem(CSCA, c)); by != "" && slices.ContainsFunc(e.Items, func(o Item) bool { return o.ID == by }) {
+		e.Notes = append(e.Notes, fmt.Sprintf("The key of %s is already distrusted by %s", clean(c.Subject), by))
+		return nil
+	}
+	return e.put(id, certificateItem(Distrusted, c))
 }
 
 // put adds an item, or replaces an older one with its id.
@@ -189,7 +199,8 @@ func isSignedData(der []byte) bool {
 }
 
 func (e *editor) addList(o object) error {
-	l, err := chip.ParseMasterList(o.Data, append(findPinned(o.Data, e.pins), e.roots...))
+	// The search ends at the nearest root, so a distrusted key on the way to a pinned root is reported as the root.
+	l, err := chip.ParseMasterList(o.Data, slices.Concat(e.distrusted.certificates(), findPinned(o.Data, e.pins), e.roots))
 	if errors.Is(err, chip.ErrUnknownCSCA) {
 		return refuse(o.Name, "the master list does not chain to a pinned root: %v", err).
 			WithAdvice("give the publisher's root certificate or its SHA-256 fingerprint, from a source other than the list")
@@ -199,7 +210,10 @@ func (e *editor) addList(o object) error {
 	}
 	item := Item{ID: newID("list", l.Root.Country, ""), Kind: MasterList, Name: l.Signer.Subject, Country: l.Root.Country, SHA256: sumOf(o.Data),
 		Issued: cmp.Or(l.SigningTime, l.Signer.NotBefore), Count: len(l.CSCAs), Root: l.Root.Raw, RootName: clean(l.Root.Subject),
-		RootSHA256: l.Root.Fingerprint()}
+		RootSHA256: l.Root.Fingerprint(), Links: linksOf(l)}
+	if by := e.distrusted.find(item); by != "" {
+		return refuse(o.Name, "the master list chains to the distrusted key of %s", l.Root.Subject).WithAdvice(undoAdvice(by))
+	}
 	item.Expires = item.Issued.Add(listLifetime)
 	for _, c := range l.CSCAs {
 		item.DER = append(item.DER, c.Raw)
@@ -241,7 +255,12 @@ func (e *editor) addCSCA(o object, notCRL error) error {
 	if err := c.CheckCSCA(); err != nil {
 		return refuse(o.Name, "%s cannot be a CSCA: %v", c.Subject, err).WithAdvice("import the state's CSCA certificate, not a document signer's")
 	}
-	return e.put(o.Name, certificateItem(CSCA, c))
+	item := certificateItem(CSCA, c)
+	if by := e.distrusted.find(item); by != "" { // no refusal, so that a script can still repeat its import
+		e.Notes = append(e.Notes, fmt.Sprintf("Skipped %s: the key of %s is distrusted; %s", clean(o.Name), clean(c.Subject), undoAdvice(by)))
+		return nil
+	}
+	return e.put(o.Name, item)
 }
 
 func certificateItem(kind Kind, c *chip.Certificate) Item {

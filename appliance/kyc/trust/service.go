@@ -66,7 +66,7 @@ func (s *Service) Status(ctx context.Context, c access.Caller) (*Status, error) 
 	}
 	out.Items = active.itemsNotIn(&Set{}, now)
 	for _, one := range active.cscas {
-		out.CSCAs = append(out.CSCAs, describeCSCA(one))
+		out.CSCAs = append(out.CSCAs, describeCSCA(one, now))
 	}
 	if t.TrustWaiting != nil {
 		if next, err := s.load(ctx, t, t.TrustWaiting); err != nil {
@@ -106,7 +106,10 @@ func (s *Service) Propose(ctx context.Context, c access.Caller, change Change) (
 	if p := compare(base, next, s.store.Now()); len(p.Added)+len(p.Removed) == 0 && !unreadable {
 		out, err := s.Status(ctx, c)
 		if err == nil {
-			out.Notes = append(next.Notes, "Nothing new was found, so nothing was proposed")
+			out.Notes = []string{"Nothing new was found, so nothing was proposed"}
+			if len(next.Notes) > 0 {
+				out.Notes = append(next.Notes, "Nothing was proposed")
+			}
 		}
 		return out, err
 	}

@@ -53,7 +53,8 @@ type Item struct {
 	Count   int       `json:"count"`   // usable certificates of a list, or entries of a CRL
 	DER     [][]byte  `json:"der"`
 
-	Root       []byte   `json:"root,omitempty"` // the pinned root of a list
+	Root       []byte   `json:"root,omitempty"`  // the pinned root of a list
+	Links      [][]byte `json:"links,omitempty"` // the certificates between a list's signer and its root
 	RootName   string   `json:"root_name,omitempty"`
 	RootSHA256 string   `json:"root_sha256,omitempty"`
 	Defects    []string `json:"defects,omitempty"` // one for each unusable certificate of a list
@@ -71,8 +72,9 @@ const format = 1
 // Set is a parsed version of a trust store. It is immutable, and the zero value is empty.
 type Set struct {
 	content
-	cscas []*chip.Certificate // by country, without repetitions
-	trust measurement.Trust
+	cscas      []*chip.Certificate // by country, without repetitions
+	trust      measurement.Trust
+	distrusted distrusts
 }
 
 // Trust returns what verifications check signatures against.
@@ -82,17 +84,19 @@ func parseSet(c content) (*Set, error) {
 	if c.Format != format {
 		return nil, fmt.Errorf("format %d needs a newer release", c.Format)
 	}
-	s := &Set{content: c}
+	distrusted, err := c.parseDistrusts()
+	if err != nil {
+		return nil, err
+	}
+	s := &Set{content: c, distrusted: distrusted}
 	known := map[string]*chip.Certificate{}
-	var distrusted []*chip.Certificate
 	for _, item := range c.Items {
 		for _, der := range item.DER {
 			var err error
 			switch item.Kind {
 			case MasterList, CSCA:
 				known[string(der)], err = chip.ParseCertificate(der)
-			case Distrusted:
-				distrusted, err = appendParsed(distrusted, der, chip.ParseCertificate)
+			case Distrusted: // parsed above
 			case CRL:
 				s.trust.CSCAs.CRLs, err = appendParsed(s.trust.CSCAs.CRLs, der, chip.ParseCRL)
 			case UIDAI:
@@ -105,7 +109,7 @@ func parseSet(c content) (*Set, error) {
 			}
 		}
 	}
-	s.cscas = without(slices.Collect(maps.Values(known)), distrusted...)
+	s.cscas = without(slices.Collect(maps.Values(known)), distrusted.certificates()...)
 	slices.SortFunc(s.cscas, func(a, b *chip.Certificate) int {
 		return cmp.Or(cmp.Compare(a.Country, b.Country), a.NotBefore.Compare(b.NotBefore), bytes.Compare(a.Raw, b.Raw))
 	})
@@ -115,6 +119,7 @@ func parseSet(c content) (*Set, error) {
 		return nil, err
 	}
 	s.trust.CSCAs.CSCAs, s.trust.CSCAs.CRLs = without(s.cscas, test.CSCA), slices.Clip(s.trust.CSCAs.CRLs)
+	s.trust.CSCAs.Distrusted = distrusted.certificates()
 	return s, nil
 }
 
@@ -162,6 +167,11 @@ func (s *Set) staleAt(item *Item) time.Time {
 		return time.Time{}
 	}
 	return item.Expires
+}
+
+func (s *Set) isStale(item *Item, now time.Time) bool {
+	at := s.staleAt(item)
+	return !at.IsZero() && !now.Before(at)
 }
 
 // firstStale returns the item that becomes stale first, or nil.

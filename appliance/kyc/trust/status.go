@@ -26,12 +26,15 @@ type Status struct {
 type ItemStatus struct {
 	Item
 	Stale bool
+	// Expired and Distrusted are set only for a CSCA. An expired one still counts for the documents of its time.
+	Expired, Distrusted bool
 }
 
 // Certificate describes a CSCA.
 type Certificate struct {
 	Country, Subject, SHA256 string
 	NotBefore, NotAfter      time.Time
+	Expired                  bool
 }
 
 // Preview says what approving a pending version would change. A replaced item is both removed and added.
@@ -57,8 +60,8 @@ func (p *Preview) Totals() (added, removed int) {
 	return added, removed
 }
 
-func describeCSCA(c *chip.Certificate) Certificate {
-	return Certificate{clean(c.Country), clean(c.Subject), c.Fingerprint(), c.NotBefore.UTC(), c.NotAfter.UTC()}
+func describeCSCA(c *chip.Certificate, now time.Time) Certificate {
+	return Certificate{clean(c.Country), clean(c.Subject), c.Fingerprint(), c.NotBefore.UTC(), c.NotAfter.UTC(), now.After(c.NotAfter)}
 }
 
 // itemsNotIn returns the items of s that other lacks, or has with other content or another root.
@@ -67,8 +70,8 @@ func (s *Set) itemsNotIn(other *Set, now time.Time) (all []ItemStatus) {
 		if !slices.ContainsFunc(other.Items, func(o Item) bool {
 			return o.ID == item.ID && o.SHA256 == item.SHA256 && o.RootSHA256 == item.RootSHA256
 		}) {
-			at := s.staleAt(&item)
-			all = append(all, ItemStatus{item, !at.IsZero() && !now.Before(at)})
+			all = append(all, ItemStatus{Item: item, Stale: s.isStale(&item, now), Expired: item.Kind == CSCA && now.After(item.Expires),
+				Distrusted: item.Kind == CSCA && s.distrusted.find(item) != ""})
 		}
 	}
 	return all
@@ -83,13 +86,13 @@ func compare(active, next *Set, now time.Time) *Preview {
 	for _, c := range next.cscas {
 		change := countries[c.Country]
 		if change.After++; !gone[string(c.Raw)] {
-			change.Added = append(change.Added, describeCSCA(c))
+			change.Added = append(change.Added, describeCSCA(c, now))
 		}
 		countries[c.Country], gone[string(c.Raw)] = change, false
 	}
 	for _, c := range active.cscas {
 		if change := countries[c.Country]; gone[string(c.Raw)] {
-			change.Removed = append(change.Removed, describeCSCA(c))
+			change.Removed = append(change.Removed, describeCSCA(c, now))
 			countries[c.Country] = change
 		}
 	}
@@ -111,6 +114,9 @@ func (s *Set) warnings(active *Set) (all []string) {
 	}
 	for _, old := range active.Items {
 		i := slices.IndexFunc(s.Items, func(o Item) bool { return o.ID == old.ID })
+		if i < 0 && old.Kind == MasterList && s.distrusted.find(old) != "" {
+			all = append(all, old.ID+" is removed too, because it chains to a distrusted key")
+		}
 		if i >= 0 && s.Items[i].Issued.Before(old.Issued) {
 			all = append(all, old.ID+" goes back to an older version")
 		}

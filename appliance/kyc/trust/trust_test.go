@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -199,6 +200,68 @@ func TestDistrustOutlastsANewList(t *testing.T) {
 	}
 }
 
+func TestDistrustedKeyVouchesForNoList(t *testing.T) {
+	de, fr := issuer("DE"), issuer("FR")
+	next := must(testissuer.New(testissuer.Options{Country: "DE", Seed: "successor"}))
+	link := must(de.Link(next))
+	for name, c := range map[string]struct {
+		signer   *testissuer.Issuer
+		distrust string
+	}{"root": {de, de.CSCA.Fingerprint()}, "root above a link": {next, de.CSCA.Fingerprint()}, "link": {next, link.Fingerprint()}} {
+		t.Run(name, func(t *testing.T) {
+			b := newBank(t)
+			list := Change{Files: files(must(c.signer.MasterList(b.Now(), link.Raw, fr.CSCA.Raw))), Roots: files(de.CSCA.Raw)}
+			b.change(list)
+			p := must(b.propose(Change{Remove: []string{c.distrust}})).Pending
+			if len(p.Notes) != 1 || !strings.Contains(p.Notes[0], "list-de is removed too") {
+				t.Errorf("notes %q", p.Notes)
+			}
+			if must(b.Resolve(t.Context(), b.ben, p.Version.Id, true, nil)); b.countries() != "" {
+				t.Errorf("trusted %q", b.countries())
+			}
+			b.wantRefused(list, "distrusted key")
+			list.Remove = []string{p.Added[0].ID}
+			if b.change(list); b.countries() != "DEFR" {
+				t.Errorf("trusted %q after the distrust was undone", b.countries())
+			}
+		})
+	}
+}
+
+func TestDistrustedAndExpiredCSCAsAreMarked(t *testing.T) {
+	b := newBank(t)
+	b.change(Change{Files: files(b.de.CSCA.Raw, b.fr.CSCA.Raw)})
+	s := b.change(Change{Remove: []string{b.fr.CSCA.Fingerprint()}})
+	if s.Items[0].Distrusted || !s.Items[1].Distrusted || s.Items[0].Expired || s.CSCAs[0].Expired {
+		t.Errorf("items %+v", s.Items)
+	}
+	for _, again := range []Change{{Files: files(b.fr.CSCA.Raw)}, {Remove: []string{b.fr.CSCA.Fingerprint()}}} {
+		if got := must(b.propose(again)); got.Pending != nil || !strings.Contains(got.Notes[0], s.Items[2].ID) {
+			t.Errorf("notes %q", got.Notes)
+		}
+	}
+	b.Advance(100 * 365 * day)
+	if s := must(b.Status(t.Context(), b.anna)); !s.Items[0].Expired || !s.CSCAs[0].Expired {
+		t.Error("the expired CSCA has no mark")
+	}
+}
+
+func TestChipCannotLinkToADistrustedKey(t *testing.T) {
+	b, old, next := newBank(t), issuer("UT"), must(testissuer.New(testissuer.Options{Seed: "successor"}))
+	read := must(next.Issue(testissuer.Document{Portrait: []byte("\xff\xd8\xff\xe0 portrait"), Links: []*chip.Certificate{must(old.Link(next))},
+		MRZ: []string{"P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<", "L898902C36UTO7408122F1204159ZE184226B<<<<<10"}}))
+	want := func(status chip.Status) {
+		t.Helper()
+		if r := chip.Verify(read, b.Trust(t.Context(), kyctest.Bank).CSCAs, nil); r.Status != status {
+			t.Errorf("got %+v, want %v", r, status)
+		}
+	}
+	b.change(Change{Files: files(old.CSCA.Raw, next.CSCA.Raw)})
+	want(chip.Authentic)
+	b.change(Change{Remove: []string{next.CSCA.Fingerprint()}})
+	want(chip.UnknownCSCA)
+}
+
 func TestStaleItems(t *testing.T) {
 	b := newBank(t)
 	key := must(rsa.GenerateKey(rand.Reader, 2048))
@@ -230,6 +293,10 @@ func TestStaleItems(t *testing.T) {
 	b.change(Change{Files: files(uidai(300 * day))})
 	b.Advance(listLifetime)
 	want("list-de")
+	b.Advance(300 * day)
+	if a := must(b.Alarms(t.Context())); strings.Count(a.Stale, " since ") != 3 || a.Unreadable != "" {
+		t.Errorf("want the list, the CRL and UIDAI's certificate, got %+v", a)
+	}
 }
 
 func TestUnreadableStoreTrustsNothing(t *testing.T) {
@@ -238,6 +305,9 @@ func TestUnreadableStoreTrustsNothing(t *testing.T) {
 	b.Service = New(b.Store)
 	if b.countries() != "" || must(b.Status(t.Context(), b.anna)).Unreadable == "" {
 		t.Fatal("the lost file went unnoticed")
+	}
+	if a := must(b.Alarms(t.Context())); !strings.Contains(a.Unreadable, kyctest.Bank) {
+		t.Errorf("alarms %+v", a)
 	}
 	_, err := b.propose(Change{Files: files(b.fr.CSCA.Raw)})
 	kyctest.WantProblem(t, err, problem.Unavailable)

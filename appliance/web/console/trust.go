@@ -20,7 +20,8 @@ func (v *requestContext) showTrust() error {
 }
 
 func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
-	p := &ui.Trust{Form: newForm(), MayChange: v.mayOpen("changeTrust"), Unreadable: s.Unreadable, Notes: s.Notes, Items: trustItems("", s.Items)}
+	p := &ui.Trust{Form: newForm(), CSCAs: len(s.CSCAs), MayChange: v.mayOpen("changeTrust"), Unreadable: s.Unreadable, Notes: s.Notes,
+		Items: trustItems("", s.Items)}
 	if a := s.Active; a != nil {
 		p.By, p.Approver, p.Approved = v.actorLabel(a.By.GetId()), v.actorLabel(a.ApprovedBy.GetId()), timeFromNs(a.ApprovedNs)
 	}
@@ -34,10 +35,10 @@ func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
 	if w := s.Pending; w != nil {
 		by := w.Version.By.GetId()
 		p.Pending = &ui.TrustChange{Version: w.Version.Id, By: v.actorLabel(by), At: timeFromNs(w.Version.AtNs), Own: by == v.who.Client, Notes: w.Notes,
-			Items: append(trustItems("Removed", w.Removed), trustItems("Added", w.Added)...)}
+			Items: append(trustItems("To remove", w.Removed), trustItems("To add", w.Added)...)}
 		for _, c := range w.Countries {
 			p.Pending.Countries = append(p.Pending.Countries, ui.TrustCountry{Code: c.Country, Added: len(c.Added), Removed: len(c.Removed), After: c.After,
-				CSCAs: append(cscaItems("Removed", c.Removed...), cscaItems("Added", c.Added...)...)})
+				CSCAs: append(cscaItems("To remove", c.Removed...), cscaItems("To add", c.Added...)...)})
 		}
 	}
 	return p
@@ -46,7 +47,7 @@ func (v *requestContext) trustPage(s *trust.Status) *ui.Trust {
 func trustItems(change string, all []trust.ItemStatus) (out []ui.TrustItem) {
 	for _, i := range all {
 		item := ui.TrustItem{ID: i.ID, Kind: wording.Capitalise(i.Kind.Label()), Name: i.Name, Change: change, Fingerprint: i.SHA256,
-			Issued: i.Issued, Expires: i.Expires, Stale: i.Stale, Defects: i.Defects}
+			Issued: i.Issued, Expires: i.Expires, Stale: i.Stale, Expired: i.Expired, Distrusted: i.Distrusted, Defects: i.Defects}
 		switch i.Kind {
 		case trust.MasterList:
 			item.Detail, item.Root, item.Fingerprint = fmt.Sprintf("usable certificates: %d", i.Count), i.RootName, i.RootSHA256
@@ -60,7 +61,7 @@ func trustItems(change string, all []trust.ItemStatus) (out []ui.TrustItem) {
 
 func cscaItems(change string, all ...trust.Certificate) (out []ui.TrustItem) {
 	for _, c := range all {
-		item := ui.TrustItem{Name: c.Subject, Change: change, Fingerprint: c.SHA256, Issued: c.NotBefore, Expires: c.NotAfter}
+		item := ui.TrustItem{Name: c.Subject, Change: change, Fingerprint: c.SHA256, Issued: c.NotBefore, Expires: c.NotAfter, Expired: c.Expired}
 		if change != "" {
 			item.Kind = trust.CSCA.Label()
 		}

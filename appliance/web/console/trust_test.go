@@ -35,8 +35,10 @@ func TestTrustStore(t *testing.T) {
 		Refused(t, "second-person") // this key has invited Anna
 	ben.post(t, path+"/approval", approve).want(t, 303)
 	anna.upload(t, "POST", path, appliancetest.Form(t, file)).want(t, 200).has(t, "Nothing new was found")
+	anna.get(t, path).want(t, 200).has(t, "1 certificate of 1 country").has(t, "Root's SHA-256")
 	anna.post(t, path+"/removal", url.Values{"remove": {issuer.CSCA.Fingerprint()}}).want(t, 303)
-	employ(t, n, home, "Ada Meyer", access.Auditor).get(t, path).want(t, 200).has(t, "list-de").has(t, "Distrusted CSCA")
+	employ(t, n, home, "Ada Meyer", access.Auditor).get(t, path).want(t, 200).has(t, "list-de").has(t, "Distrusted CSCA").
+		has(t, "To remove").has(t, "list-de is removed too")
 	employ(t, n, n.Tenant(t), "Otto Meyer", access.TenantAdmin).get(t, path).want(t, 200).has(t, "Nothing is trusted yet")
 	logged := map[string]int{}
 	for _, l := range home.Leaves(t) {

@@ -54,6 +54,7 @@ Example:
 			Manual: `
 ID is an item's id from 'gatehouse trust status', or all. It may also be the fingerprint
 of a CSCA: its key is then distrusted, whichever master list has it now or later.
+A master list that chains to that key is removed with it.
 Nothing changes until a colleague runs 'gatehouse trust approve'.
 
 Example:
@@ -137,7 +138,7 @@ func defineTrustImport(fs *flag.FlagSet) func(context.Context, *cli.Call, []stri
 }
 
 func proposeTrust(ctx context.Context, c *cli.Call, edit client.TrustEdit) error {
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, edit) }, describeTrust)
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TrustStore, error) { return n.ChangeTrust(ctx, edit) }, describeTrustChange)
 }
 
 func defineTrustResolution(approve bool) func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
@@ -164,11 +165,28 @@ func describeTrust(s *api.TrustStore) string {
 	default:
 		fmt.Fprintf(&w, "Active, with %s:\n", cli.Plural(len(s.Cscas), "CSCA certificate"))
 	}
-	writeTrustItems(&w, " ", s.Items)
+	for _, i := range s.Items {
+		// The store's CSCAs lack an imported one only if its key is distrusted.
+		trusted := slices.ContainsFunc(s.Cscas, func(c api.TrustCertificate) bool { return c.Sha256 == i.Sha256 })
+		writeTrustItem(&w, " ", i, trust.Kind(i.Kind) == trust.CSCA && !trusted)
+	}
+	if s.Waiting != nil {
+		w.WriteString("\n")
+	}
+	return w.String() + describeTrustChange(s)
+}
+
+// describeTrustChange describes the pending change, and why an import has proposed nothing.
+func describeTrustChange(s *api.TrustStore) string {
+	var w strings.Builder
 	if p := s.Waiting; p != nil {
-		fmt.Fprintf(&w, "\nPending, proposed by %s at %s:\n", p.ProposedBy, p.ProposedAt.Format(time.RFC3339))
-		writeTrustItems(&w, "-", p.Removed)
-		writeTrustItems(&w, "+", p.Added)
+		fmt.Fprintf(&w, "Pending, proposed by %s at %s:\n", p.ProposedBy, p.ProposedAt.Format(time.RFC3339))
+		for _, i := range p.Removed {
+			writeTrustItem(&w, "-", i, false)
+		}
+		for _, i := range p.Added {
+			writeTrustItem(&w, "+", i, false)
+		}
 		if len(p.Countries) > 0 {
 			w.WriteString("\n  CSCAs  added  removed  afterwards\n")
 		}
@@ -188,35 +206,55 @@ func writeTrustNotes(w *strings.Builder, notes []string) {
 	}
 }
 
-func writeTrustItems(w *strings.Builder, mark string, all []api.TrustItem) {
-	for _, i := range all {
-		fmt.Fprintf(w, "%s %s: %s, %s to %s", mark, i.Id, trust.Kind(i.Kind).Label(), i.IssuedAt.Format(time.DateOnly), i.ExpiresAt.Format(time.DateOnly))
-		if i.Stale {
-			w.WriteString(", STALE")
-		}
-		fmt.Fprintf(w, "\n    %s\n", i.Name)
-		switch trust.Kind(i.Kind) {
-		case trust.MasterList:
-			fmt.Fprintf(w, "    root %s\n    root's SHA-256 %s\n    %s, %d unusable\n", cli.ValueOr(i.Root, ""), cli.ValueOr(i.RootSha256, ""),
-				cli.Plural(i.Count, "usable certificate"), len(i.Defects))
-		case trust.CRL:
-			fmt.Fprintf(w, "    %s\n", cli.Plural(i.Count, "revoked certificate"))
-		default:
-			fmt.Fprintf(w, "    SHA-256 %s\n", i.Sha256)
-		}
-		for _, defect := range i.Defects {
-			fmt.Fprintf(w, "      %s\n", defect)
-		}
+func writeTrustItem(w *strings.Builder, mark string, i api.TrustItem, distrusted bool) {
+	fmt.Fprintf(w, "%s %s: %s, %s to %s", mark, i.Id, trust.Kind(i.Kind).Label(), i.IssuedAt.Format(time.DateOnly), i.ExpiresAt.Format(time.DateOnly))
+	if i.Stale {
+		w.WriteString(", STALE")
+	}
+	if trust.Kind(i.Kind) == trust.CSCA {
+		w.WriteString(expiryMark(i.ExpiresAt))
+	}
+	if distrusted {
+		w.WriteString(", KEY DISTRUSTED")
+	}
+	fmt.Fprintf(w, "\n    %s\n", i.Name)
+	switch trust.Kind(i.Kind) {
+	case trust.MasterList:
+		fmt.Fprintf(w, "    root %s\n    root's SHA-256 %s\n    %s, %d unusable\n", cli.ValueOr(i.Root, ""), cli.ValueOr(i.RootSha256, ""),
+			cli.Plural(i.Count, "usable certificate"), len(i.Defects))
+	case trust.CRL:
+		fmt.Fprintf(w, "    %s\n", cli.Plural(i.Count, "revoked certificate"))
+	default:
+		fmt.Fprintf(w, "    SHA-256 %s\n", i.Sha256)
+	}
+	for _, defect := range i.Defects {
+		fmt.Fprintf(w, "      %s\n", defect)
 	}
 }
 
+func expiryMark(end time.Time) string {
+	if time.Now().After(end) {
+		return ", EXPIRED"
+	}
+	return ""
+}
+
 func describeCSCAs(s *api.TrustStore) string {
-	if len(s.Cscas) == 0 {
-		return "No CSCA of this country is trusted.\n"
+	if s.Unreadable != nil {
+		return describeTrust(s)
 	}
 	var w strings.Builder
+	if len(s.Cscas) == 0 {
+		w.WriteString("No CSCA of this country is trusted.\n")
+	}
 	for _, c := range s.Cscas {
-		fmt.Fprintf(&w, "%s  %s to %s\n  %s\n", c.Sha256, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly), c.Subject)
+		fmt.Fprintf(&w, "%s  %s to %s%s\n  %s\n", c.Sha256, c.NotBefore.Format(time.DateOnly), c.NotAfter.Format(time.DateOnly),
+			expiryMark(c.NotAfter), c.Subject)
+	}
+	for _, i := range s.Items {
+		if i.Stale {
+			fmt.Fprintf(&w, "Note: %s is stale since %s. Import its current file.\n", i.Id, i.ExpiresAt.Format(time.DateOnly))
+		}
 	}
 	return w.String()
 }

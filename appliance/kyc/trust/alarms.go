@@ -1,0 +1,56 @@
+package trust
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// maxInAlarm limits the stale items of a tenant that an alarm names. An import from the PKD brings a CRL of each state.
+const maxInAlarm = 10
+
+// Alarms holds the details of this node's alarms about trust stores. An empty one is not raised.
+type Alarms struct{ Stale, Unreadable string }
+
+// Alarms loads each tenant's active version, so that a node reports a lost one before a verification needs it. That may
+// wait for another node. Stale items of test tenants are ignored.
+func (s *Service) Alarms(ctx context.Context) (Alarms, error) {
+	var tenants []*command.Tenant
+	if err := s.store.State.View(func(v *state.View) (err error) { tenants, err = v.Tenants(); return err }); err != nil {
+		return Alarms{}, err
+	}
+	var stale, unreadable []string
+	now := s.store.Now()
+	for _, t := range tenants {
+		set, err := s.loadOrProbe(ctx, t, t.Trust, true)
+		if err != nil {
+			unreadable = append(unreadable, fmt.Sprintf("tenant %s: %v", t.Id, err))
+		}
+		if since := t.Trust.GetStaleNs(); t.Test != "" || since == 0 || since > now.UnixNano() {
+			continue
+		}
+		names := t.Trust.StaleItem // the state knows only the oldest
+		if err == nil {
+			names = set.describeStale(now)
+		}
+		stale = append(stale, fmt.Sprintf("tenant %s: %s", t.Id, names))
+	}
+	return Alarms{strings.Join(stale, "; "), strings.Join(unreadable, "; ")}, ctx.Err()
+}
+
+func (s *Set) describeStale(now time.Time) string {
+	var names []string
+	for _, item := range s.Items {
+		if s.isStale(&item, now) {
+			names = append(names, item.ID+" since "+item.Expires.Format(time.DateOnly))
+		}
+	}
+	if len(names) > maxInAlarm {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxInAlarm], ", "), len(names)-maxInAlarm)
+	}
+	return strings.Join(names, ", ")
+}
