@@ -17,6 +17,12 @@ func (r *Reader) readCard(ctx context.Context, s *side, own []*layout.Layout) er
 	}
 	s.Outcome, s.Layout, s.Script, s.OneSided = read.Outcome, read.Layout, read.Script, read.OneSided
 	s.fragment = slices.ContainsFunc(s.Text, func(t Text) bool { return strings.Contains(t.Text, "<<<") })
+	s.Merge(printReading(read))
+	return nil
+}
+
+// printReading returns the values that a layout has found.
+func printReading(read layout.Reading) Reading {
 	values := map[string]string{FieldIssuer: read.Issuer}
 	if read.Lifelong {
 		values[FieldExpiry] = NoExpiry
@@ -28,8 +34,7 @@ func (r *Reader) readCard(ctx context.Context, s *side, own []*layout.Layout) er
 			unsure = append(unsure, name)
 		}
 	}
-	s.Merge(Reading{Source: FromPrint, Type: read.Type, Values: values, Unsure: unsure})
-	return nil
+	return Reading{Source: FromPrint, Type: read.Type, Values: values, Unsure: unsure}
 }
 
 // printRank orders the sides of a document without an MRZ by how much their print tells.

@@ -3,6 +3,7 @@ package document
 import (
 	"strings"
 
+	"gatehouse/engine/document/layout"
 	"gatehouse/engine/document/mrz"
 )
 
@@ -20,7 +21,7 @@ func (d *Document) Identity() *mrz.Fields {
 		return &f
 	}
 	value := func(name string) string { return d.Fields[name].Value }
-	if value(FieldSurname)+value(FieldGiven) == "" {
+	if !d.isNameRead() {
 		return nil
 	}
 	date := func(name string) mrz.Date {
@@ -29,6 +30,26 @@ func (d *Document) Identity() *mrz.Fields {
 	}
 	return &mrz.Fields{Issuer: value(FieldIssuer), Surname: value(FieldSurname), GivenNames: value(FieldGiven), Number: value(FieldNumber),
 		Nationality: value(FieldNationality), Birth: date(FieldBirth), Sex: value(FieldSex), Expiry: date(FieldExpiry), Issued: value(FieldIssued)}
+}
+
+// isNameRead reports whether a document without an MRZ has a surname or an undivided name, from a barcode or from
+// print that a layout has understood. Anything else may be another script misread as Latin letters, and screening
+// it would clear anybody.
+func (d *Document) isNameRead() bool {
+	surname := d.Fields[FieldSurname]
+	return surname.Value != "" && (d.Outcome == layout.Found || surname.Has(FromBarcode) || d.Fields[FieldBirth].Has(FromBarcode))
+}
+
+// dropDoubtfulName removes the printed parts of a name that does not count as read, so that they name no customer.
+func (d *Document) dropDoubtfulName() {
+	if d.isNameRead() {
+		return
+	}
+	for _, name := range []string{FieldSurname, FieldGiven} {
+		if !d.Fields[name].Has(FromMRZ) {
+			delete(d.Fields, name)
+		}
+	}
 }
 
 // UsableIdentity is like Identity, but returns nil if a check digit shows that the MRZ was misread.

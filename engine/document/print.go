@@ -31,11 +31,11 @@ type printCheck struct {
 	viz   visualZone
 }
 
-// checkPrint compares the printed text on all sides with the MRZ of the main side. If everything is set, it
+// checkPrint compares the printed text on all sides with the MRZ of the main side. With TextAlways, it
 // reads all lines.
-func (r *Reader) checkPrint(ctx context.Context, sides []*side, main *side, everything bool) error {
+func (r *Reader) checkPrint(ctx context.Context, sides []*side, main *side, o Options) error {
 	c := &printCheck{r: r, d: main.Document, main: main, sides: sides, viz: visualZoneOf(main.Document, main.detections.p)}
-	if err := c.resolveFields(ctx, everything); err != nil {
+	if err := c.resolveFields(ctx, o.Text == TextAlways); err != nil {
 		return err
 	}
 	if err := c.rereadMismatches(ctx); err != nil {
@@ -53,6 +53,10 @@ func (r *Reader) checkPrint(ctx context.Context, sides []*side, main *side, ever
 	if c.d.Print.Legible && !c.d.Print.Sufficient && c.d.Print.Confirmed > 0 {
 		c.d.Print.Legible = !c.viz.hasGlare(main.detections.p)
 	}
+	if err := c.readOtherHolder(ctx, o.Layouts); err != nil {
+		return err
+	}
+	c.d.notePrintedBirth()
 	return c.findOverprint(ctx)
 }
 

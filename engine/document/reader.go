@@ -108,6 +108,9 @@ type Document struct {
 	Fields    map[string]Field `json:"fields"`
 	Conflicts []Conflict       `json:"conflicts"`
 	Quality   Quality          `json:"quality"`
+	// AlsoPrinted holds printed names and dates of birth that differ from Fields and are not among its sources: they
+	// may be misread, or are on a second side.
+	AlsoPrinted []Holder `json:"also_printed,omitempty"`
 	// Signed lists the sources whose signature by the issuer was verified.
 	Signed []Source `json:"signed,omitempty"`
 	// Barcode is nil if the document has an MRZ, or no barcode with the holder's data was found.

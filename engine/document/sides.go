@@ -27,11 +27,12 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 	case main.MRZ == nil:
 		best, err = r.readWithoutMRZ(ctx, sides, o)
 	case len(main.MRZ.Hidden) == 0 || o.Text == TextAlways: // Printed text cannot replace hidden characters.
-		err = r.checkPrint(ctx, sides, main, o.Text == TextAlways)
+		err = r.checkPrint(ctx, sides, main, o)
 	}
 	if err != nil {
 		return nil, 0, err
 	}
+	read[best].keepUnmergedPrint()
 	maskAadhaar(read)
 	return read, best, nil
 }
@@ -58,6 +59,7 @@ func (r *Reader) readWithoutMRZ(ctx context.Context, sides []*side, o Options) (
 	if err := sides[best].readBarcodes(ctx, sides, o.UIDAI); err != nil {
 		return 0, err
 	}
+	sides[best].dropDoubtfulName()
 	return best, r.findCardOverprint(ctx, sides, sides[best])
 }
 

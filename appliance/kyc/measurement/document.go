@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -50,7 +51,7 @@ func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
 		w.checkRecapture(portrait)
 		w.back = findBack(sides, portrait, w.portrait)
 	}
-	w.holder <- w.holderQuery()
+	w.holder <- append([]match.Query{w.holderQuery()}, OtherHolderQueries(w.document)...)
 	return w.measureChipPortrait(ctx)
 }
 

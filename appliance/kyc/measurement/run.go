@@ -22,7 +22,7 @@ type Run struct {
 }
 
 func newRun(w *verification, cancel context.CancelFunc, result func() *Measurements) *Run {
-	w.template, w.holder = make(chan face.Template, 1), make(chan match.Query, 1)
+	w.template, w.holder = make(chan face.Template, 1), make(chan []match.Query, 1)
 	return &Run{work: w, cancel: cancel, done: make(chan struct{}), result: result}
 }
 
@@ -81,9 +81,9 @@ func (r *Run) Template() (face.Template, bool) {
 	return t, ok
 }
 
-// Holder waits until the document is read, and returns the screening query for its holder once.
+// Holder waits until the document is read, and returns the screening queries for its holder once.
 // It reports false if the measurement failed first.
-func (r *Run) Holder() (match.Query, bool) {
+func (r *Run) Holder() ([]match.Query, bool) {
 	q, ok := <-r.work.holder
 	return q, ok
 }

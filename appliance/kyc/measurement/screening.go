@@ -2,6 +2,7 @@ package measurement
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/language"
@@ -15,7 +16,7 @@ import (
 )
 
 // HolderQuery returns the screening query for a document's holder. It includes the printed name if that was
-// read, because the MRZ truncates and transliterates names.
+// read, because the MRZ truncates and transliterates names, and the date of birth of every source.
 func HolderQuery(d *document.Document) match.Query {
 	q := match.Query{Kind: entry.Person}
 	f := d.Identity()
@@ -48,11 +49,9 @@ func HolderQuery(d *document.Document) match.Query {
 		add("P"+rest, surname)
 	}
 	add(f.GivenNames, f.Surname)
-	if first, last := d.Fields[document.FieldGiven], d.Fields[document.FieldSurname]; d.MRZ == nil && len(first.Differing)+len(last.Differing) > 0 {
-		add(first.ValueIn(document.FromPrint), last.ValueIn(document.FromPrint)) // Either the barcode or the print may be the forged one.
-	}
-	if b, ok := entry.ParseDate(f.Birth.ISO); ok {
-		q.Births = []entry.Date{b}
+	q.Births = appendBirth(nil, f.Birth.ISO)
+	for _, h := range d.OtherHolders() {
+		q.Births = appendBirth(q.Births, h.Birth)
 	}
 	if code := alpha2(f.Nationality); code != "" {
 		q.Nationalities = []string{code}
@@ -61,6 +60,34 @@ func HolderQuery(d *document.Document) match.Query {
 		q.Documents = []string{f.Number}
 	}
 	return q
+}
+
+// OtherHolderQueries returns a query for each name that a source gives instead of the holder's. They are separate
+// because the holder's nationality and date of birth would count against a match of another person.
+func OtherHolderQueries(d *document.Document) (all []match.Query) {
+	holder := HolderQuery(d)
+	if len(holder.Names) == 0 {
+		return nil
+	}
+	for _, h := range d.OtherHolders() {
+		name := strings.TrimSpace(h.GivenNames + " " + h.Surname)
+		if name == "" || slices.Contains(holder.Names, name) {
+			continue
+		}
+		q := match.Query{Kind: entry.Person, Names: []string{name}, Births: appendBirth(nil, h.Birth)}
+		if q.Births != nil {
+			q.Births = appendMissing(q.Births, holder.Births)
+		}
+		all = screening.AddQuery(all, q)
+	}
+	return all
+}
+
+func appendBirth(all []entry.Date, iso string) []entry.Date {
+	if b, ok := entry.ParseDate(iso); ok && !slices.Contains(all, b) {
+		return append(all, b)
+	}
+	return all
 }
 
 // alpha2 converts an MRZ country code (ICAO 9303-3, section 5) to two letters. It returns "" if the code is

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/layout"
@@ -37,7 +38,7 @@ func (v *Verifier) Simulate(seed string, all []Specimen) (*Run, error) {
 		return nil, err
 	}
 	run := newRun(r.verification, func() {}, r.result)
-	r.verification.holder <- HolderQuery(r.document)
+	r.verification.holder <- []match.Query{HolderQuery(r.document)}
 	if r.selfie != nil {
 		if v.second != nil {
 			r.second.template, r.second.err = v.WithEngine(v.second).SimulatedFace(seed)

@@ -260,7 +260,7 @@ type verification struct {
 	// template and holder pass the selfie's template and the screening query to Run as soon as they are
 	// known. Each channel buffers one value.
 	template chan face.Template
-	holder   chan match.Query
+	holder   chan []match.Query
 	screened *screening.Result // nil if there are no lists
 	second   secondTemplate
 }

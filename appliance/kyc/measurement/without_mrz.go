@@ -63,7 +63,8 @@ func (w *verification) addSignalsWithoutMRZ(l *signalList) {
 		}
 	case d.Outcome == layout.UnsupportedScript:
 		l.addFact(ruleset.Script, false, 0).Note = d.Script
-	case d.Outcome == layout.UnknownLayout && w.portrait != nil:
+	case w.portrait == nil:
+	case d.Outcome == layout.UnknownLayout, d.Fields[document.FieldBirth].Value != "": // Blur would not spare the date.
 		l.addFact(ruleset.KnownLayout, false, 0)
 	}
 }

@@ -2,6 +2,8 @@ package measurement
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -36,6 +38,8 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 	const licence, card = document.DrivingLicence, document.IdentityCard
 	oneSided, forged := printedCard(card), printedCard(licence)
 	oneSided.OneSided = true
+	garbled, halfNamed := printedCard(licence), printedCard(licence, "surname", "")
+	garbled.Outcome, halfNamed.Outcome = layout.Illegible, layout.UnknownLayout
 	altered := printedCard(licence)
 	altered.Barcode = &document.Barcode{Signature: aadhaar.Invalid}
 	forged.Merge(document.Reading{Source: document.FromBarcode, Values: map[string]string{"birth": "1984-08-12"}})
@@ -60,6 +64,8 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 		"a card that needs no back": {document: oneSided, want: "no_mrz"},
 		"an unknown layout":         {document: unreadCard(document.Unknown, layout.UnknownLayout), want: "unknown_layout"},
 		"another script":            {document: unreadCard(document.Unknown, layout.UnsupportedScript), want: "unsupported_script"},
+		"a garbled name":            {document: garbled, want: "unknown_layout"},
+		"no surname":                {document: halfNamed, want: "unknown_layout"},
 		"no document":               {document: unreadCard(document.Unknown, layout.NoDocument), want: "unread"},
 	} {
 		today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC)
@@ -92,8 +98,8 @@ func TestHolderWithoutMRZ(t *testing.T) {
 		t.Errorf("a masked number is screened: %+v", q)
 	}
 	d.Merge(document.Reading{Source: document.FromBarcode, Values: map[string]string{"surname": "OKONKWO"}})
-	if q := HolderQuery(d); !slices.Equal(q.Names, []string{"ANNA OKONKWO", "ANNA MÜLLER"}) {
-		t.Errorf("with another name in the barcode: %q", q.Names)
+	if q := OtherHolderQueries(d); len(q) != 1 || q[0].Names[0] != "ANNA MÜLLER" || HolderQuery(d).Names[0] != "ANNA OKONKWO" {
+		t.Errorf("with another name in the barcode: %+v", q)
 	}
 	undivided := printedCard(document.IdentityCard, "surname", "ANNA MÜLLER", "given_names", "")
 	for _, d := range []*document.Document{printedCard(document.DrivingLicence), undivided} {
@@ -101,6 +107,44 @@ func TestHolderWithoutMRZ(t *testing.T) {
 			if got := (ExpectedIdentity{Name: name}).sameName(d.Identity()); got != want {
 				t.Errorf("%s is %s: %t", name, d.Identity().Surname, got)
 			}
+		}
+	}
+}
+
+// The queries are made from the stored result, as they are when a case is screened again.
+func TestEverySourceIsScreened(t *testing.T) {
+	d := printedCard(document.DrivingLicence)
+	d.Merge(document.Reading{Source: document.FromBarcode,
+		Values: map[string]string{"surname": "WHITFIELD", "given_names": "NOLAN", "birth": "1975-03-09", "nationality": "USA"}})
+	d.AlsoPrinted = []document.Holder{{Surname: "SUKARNO"}}
+	stored, err := json.Marshal(d)
+	if d = nil; err != nil || json.Unmarshal(stored, &d) != nil {
+		t.Fatalf("%s: %v", stored, err)
+	}
+	var got []string
+	for _, q := range slices.Insert(OtherHolderQueries(d), 0, HolderQuery(d)) {
+		got = append(got, fmt.Sprint(q.Names, q.Births, q.Nationalities))
+	}
+	want := []string{"[NOLAN WHITFIELD] [1975-03-09 1974-08-12] [US]", "[ANNA MÜLLER] [1974-08-12 1975-03-09] []", "[SUKARNO] [] []"}
+	if !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestDoubtfulNameIsNotScreened(t *testing.T) {
+	for _, c := range []struct {
+		outcome        layout.Outcome
+		surname, given string
+		names          int
+	}{
+		{layout.UnknownLayout, "", "BEPA", 0},
+		{layout.Illegible, "BA", "OA", 0},
+		{layout.UnsupportedScript, "MOPO3OBA", "BEPA", 0},
+		{layout.Found, "SUKARNO", "", 1},
+	} {
+		d := printedCard(document.DrivingLicence, "surname", c.surname, "given_names", c.given)
+		if d.Outcome = c.outcome; len(HolderQuery(d).Names) != c.names {
+			t.Errorf("%+v: %q", c, HolderQuery(d).Names)
 		}
 	}
 }

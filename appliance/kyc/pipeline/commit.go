@@ -100,7 +100,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		}
 	}
 	identities := screening.AddQuery(nil, r.Holder)
-	for _, q := range before.Queries {
+	for _, q := range append(measurement.OtherHolderQueries(r.Document), before.Queries...) {
 		identities = screening.AddQuery(identities, q)
 	}
 	if cmd.Identity, err = screening.SealIdentities(u, row.Id, identities...); err != nil {

@@ -63,7 +63,7 @@ func (p *Pipeline) screen(ctx context.Context, v *verification, run *measurement
 		return nil // Run.Wait returns the cause
 	}
 	start := time.Now()
-	result, err := p.screening.Search(ctx, v.session.Tenant, v.session.Subject, holder)
+	result, err := p.screening.Search(ctx, v.session.Tenant, v.session.Subject, holder...)
 	if err == nil && result != nil {
 		err = p.store.State.View(func(v *state.View) error { result.Uncategorised = !v.SupportsHitCategories(); return nil })
 	}

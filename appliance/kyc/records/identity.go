@@ -114,6 +114,9 @@ func (s *Store) History(u *keys.Subject, tenant, session string) (*History, erro
 			return nil, DamagedError(err, "the result of session "+session)
 		}
 		h.Queries = screening.AddQuery(h.Queries, measurement.HolderQuery(kept.Document))
+		for _, q := range measurement.OtherHolderQueries(kept.Document) {
+			h.Queries = screening.AddQuery(h.Queries, q)
+		}
 		if kept.Screening == nil {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -82,7 +83,10 @@ func (v *requestContext) showSession() error {
 
 // resultDetail holds the parts of a verification result that the console shows.
 type resultDetail struct {
-	Document       struct{ Fields map[string]document.Field }
+	Document struct {
+		Fields      map[string]document.Field
+		AlsoPrinted []document.Holder `json:"also_printed"`
+	}
 	Likeness       *measurement.SearchResult `json:"likeness"`
 	Customer       *records.Customer         `json:"monitored_customer"`
 	Print          []measurement.PrintedField
@@ -191,6 +195,10 @@ func (d *resultDetail) fieldRows() []ui.Field {
 		} else {
 			others = append(others, row)
 		}
+	}
+	for _, h := range d.Document.AlsoPrinted {
+		others = append(others, ui.Field{Name: "Also printed", Print: strings.TrimSpace(h.GivenNames + " " + h.Surname + " " + h.Birth),
+			Says: "– may be misread"})
 	}
 	return append(conflicting, others...)
 }

@@ -1,0 +1,117 @@
+package document
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/agnivade/levenshtein"
+
+	"gatehouse/engine/document/layout"
+	"gatehouse/engine/document/mrz"
+)
+
+// Holder is a name and a date of birth as one source gives them. Any part may be empty.
+type Holder struct {
+	Surname    string `json:"surname,omitempty"`
+	GivenNames string `json:"given_names,omitempty"`
+	Birth      string `json:"birth,omitempty"`
+}
+
+// OtherHolders returns what the sources say about the holder where they differ from Identity. Any source may be
+// the forged one, so screening needs them all.
+func (d *Document) OtherHolders() (all []Holder) {
+	surname, given, birth := d.Fields[FieldSurname], d.Fields[FieldGiven], d.Fields[FieldBirth]
+	for _, s := range precedence {
+		if surname.Differing[s]+given.Differing[s]+birth.Differing[s] == "" {
+			continue
+		}
+		h := Holder{cmp.Or(surname.ValueIn(s), surname.Value), given.ValueIn(s), birth.ValueIn(s)}
+		if h.GivenNames == "" && len(nameWords(surname.Differing[s])) < 2 { // Several words may be the whole name.
+			h.GivenNames = given.Value
+		}
+		all = append(all, h)
+	}
+	return append(all, d.AlsoPrinted...)
+}
+
+// keepUnmergedPrint fills AlsoPrinted from the readings, which are not stored.
+func (d *Document) keepUnmergedPrint() {
+	for _, r := range d.readings {
+		isLost := func(name string) bool {
+			f, value := d.Fields[name], r.Values[name]
+			return value != "" && f.Value != "" && value != f.ValueIn(FromPrint) && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
+		}
+		if r.Source != FromPrint || !slices.ContainsFunc([]string{FieldSurname, FieldGiven, FieldBirth}, isLost) {
+			continue
+		}
+		h := Holder{r.Values[FieldSurname], r.Values[FieldGiven], r.Values[FieldBirth]}
+		if h.Surname == "" {
+			h.Surname, h.GivenNames = d.Fields[FieldSurname].Value, cmp.Or(h.GivenNames, d.Fields[FieldGiven].Value)
+		}
+		if !slices.Contains(d.AlsoPrinted, h) {
+			d.AlsoPrinted = append(d.AlsoPrinted, h)
+		}
+	}
+}
+
+// readOtherHolder finds out whom the print names if it does not confirm the MRZ's names, as when the front is
+// somebody else's. It can add conflicts, but never confirms a field.
+func (c *printCheck) readOtherHolder(ctx context.Context, own []*layout.Layout) error {
+	isUnconfirmed := func(name string) bool { return c.d.isComparable(name) && !c.d.Fields[name].Agreement.Agrees() }
+	if c.d.MRZ.Format == mrz.RUIP || !isUnconfirmed(FieldSurname) && !isUnconfirmed(FieldGiven) { // RUIP prints only Cyrillic.
+		return nil
+	}
+	var found []layout.Reading
+	for _, sh := range c.main.sheets {
+		found = append(found, c.r.layouts.Read(sh.uprightLines(), own, c.d.today))
+	}
+	for _, s := range c.sides {
+		if s == c.main {
+			continue
+		}
+		// A copy keeps the side's type and text as they are.
+		read, err := c.r.readLayout(ctx, &side{Document: &Document{Quality: s.Quality, today: s.today}, detections: s.detections}, own)
+		if err != nil {
+			return err
+		}
+		found = append(found, read)
+	}
+	for _, read := range found {
+		if read.Outcome == layout.Found {
+			c.d.contradictWith(printReading(read))
+		}
+	}
+	return nil
+}
+
+// contradictWith records the printed values that differ from the MRZ's, if they are of another person. They replace
+// the lines that the search for the MRZ's values took for these fields.
+func (d *Document) contradictWith(r Reading) {
+	const misread = 2 // letters
+	d.readings = append(d.readings, r)
+	differs := func(name string) bool {
+		f, value := d.Fields[name], r.Values[name]
+		return value != "" && d.isComparable(name) && !f.Agreement.Agrees() && !slices.Contains(r.Unsure, name) &&
+			!d.compareValues(name, f.Value, value, FromPrint).Agrees()
+	}
+	if !slices.ContainsFunc([]string{FieldSurname, FieldGiven}, func(name string) bool {
+		return differs(name) && levenshtein.ComputeDistance(mrz.Transliterate(r.Values[name]), d.Fields[name].Value) > misread
+	}) {
+		return
+	}
+	for _, name := range []string{FieldSurname, FieldGiven, FieldBirth, FieldExpiry} {
+		if value := d.Fields[name].Value; differs(name) {
+			d.Fields[name] = newField(FromMRZ, value).withPrint(r.Values[name], Conflicts)
+			d.Conflicts = slices.DeleteFunc(d.Conflicts, func(c Conflict) bool { return c.Field == name })
+			d.Conflicts, d.Trusted = append(d.Conflicts, Conflict{name, value, r.Values[name]}), false
+		}
+	}
+}
+
+// notePrintedBirth adds a reading for the date in a printed line that contradicts the MRZ's date of birth.
+func (d *Document) notePrintedBirth() {
+	for _, day := range d.datesIn(d.Fields[FieldBirth].Differing[FromPrint]) {
+		d.readings = append(d.readings, Reading{Source: FromPrint, Values: map[string]string{FieldBirth: day.withCentury(d.today.Year()).iso()}})
+	}
+}
