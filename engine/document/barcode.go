@@ -125,7 +125,7 @@ func (b *barcodeData) parseAadhaar(text string, uidai []*x509.Certificate) error
 	}
 	b.Signature, b.kind = c.Signature, IdentityCard
 	b.values = map[string]string{FieldIssuer: "IND", FieldNumber: c.Number, FieldSurname: c.Name, FieldSex: c.Sex, FieldBirth: c.Birth,
-		FieldExpiry: NoExpiry, fieldAddress: c.Address}
+		fieldAddress: c.Address}
 	return nil
 }
 
@@ -136,6 +136,8 @@ func (d *Document) mergeBarcode(b *barcodeData) {
 	}
 	if b.Standard == standardAadhaar {
 		d.OneSided = true
+		// The card never expires, but the code does not say so, and its signature must not seem to cover that.
+		d.Merge(Reading{Source: FromPrint, Values: map[string]string{FieldExpiry: NoExpiry}})
 		d.maskFields() // Only the last four digits can be compared.
 	}
 	// Addresses are abbreviated freely, and a replacement card may print another date of issue than it encodes.

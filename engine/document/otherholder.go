@@ -92,11 +92,11 @@ func (d *Document) contradictWith(r Reading) {
 	d.readings = append(d.readings, r)
 	differs := func(name string) bool {
 		f, value := d.Fields[name], r.Values[name]
-		return value != "" && d.isComparable(name) && !f.Agreement.Agrees() && !slices.Contains(r.Unsure, name) &&
-			!d.compareValues(name, f.Value, value, FromPrint).Agrees()
+		return value != "" && d.isComparable(name) && !f.Agreement.Agrees() && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
 	}
 	if !slices.ContainsFunc([]string{FieldSurname, FieldGiven}, func(name string) bool {
-		return differs(name) && levenshtein.ComputeDistance(mrz.Transliterate(r.Values[name]), d.Fields[name].Value) > misread
+		return differs(name) && !slices.Contains(r.Unsure, name) &&
+			levenshtein.ComputeDistance(mrz.Transliterate(r.Values[name]), d.Fields[name].Value) > misread
 	}) {
 		return
 	}

@@ -354,12 +354,16 @@ func hitStatus(h *screening.Hit) document.Text {
 	return document.Text{Value: "Below the alert threshold", Tone: document.Muted}
 }
 
-// fieldTable lays out a document's fields, with columns for the chip and the barcode only if they have values.
+// fieldTable lays out a document's fields, with columns for the MRZ, the chip and the barcode only if they have values.
 func fieldTable(fields []wording.Field) document.Table {
+	hasMRZ := slices.ContainsFunc(fields, func(f wording.Field) bool { return f.MRZ != "" })
 	hasChip := slices.ContainsFunc(fields, func(f wording.Field) bool { return f.Chip != "" })
 	hasBarcode := slices.ContainsFunc(fields, func(f wording.Field) bool { return f.Barcode != "" })
 	columns := func(f wording.Field, result string) []string {
-		all := []string{f.Label, f.MRZ}
+		all := []string{f.Label}
+		if hasMRZ {
+			all = append(all, f.MRZ)
+		}
 		if hasChip {
 			all = append(all, f.Chip)
 		}

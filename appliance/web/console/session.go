@@ -151,7 +151,12 @@ func decisionView(d *records.Decision) *ui.Decision {
 		}
 	}
 	out.Nearest, out.Settings = wording.Counterfactual(d), d.Settings
+	// One row says that a kind of document has no MRZ; the checks of the MRZ would only repeat it.
+	hasNoMRZ := slices.ContainsFunc(d.Signals, func(s engine.Signal) bool { return s.Name == ruleset.MachineReadable && s.Status == engine.Failed })
 	for i := range d.Signals {
+		if hasNoMRZ && slices.Contains([]string{ruleset.MRZ, ruleset.Visible, ruleset.MRZValid, ruleset.MRZTrusted}, d.Signals[i].Name) {
+			continue
+		}
 		m := signalView(&d.Signals[i])
 		if m.Result == ui.Passed && d.Signals[i].Name != ruleset.Match && ruleset.ConnectorOf(d.Signals[i].Name) == "" { // always show these
 			out.Passed = append(out.Passed, m)

@@ -125,7 +125,7 @@ func runDocumentRead(ctx context.Context, c *cli.Call, files []string, o documen
 
 func (r documentResult) describe() string {
 	var w strings.Builder
-	fmt.Fprintf(&w, "%s: %s", r.File, r.Type)
+	fmt.Fprintf(&w, "%s: %s", r.File, strings.ReplaceAll(r.Type, "_", " "))
 	m := r.MRZ
 	if m == nil {
 		w.WriteString(", no machine-readable zone\n")
@@ -166,6 +166,9 @@ func (r documentResult) describe() string {
 			fmt.Fprintf(&w, "  %-14s not found in the printed text\n", name)
 		}
 	}
+	for _, h := range r.AlsoPrinted {
+		fmt.Fprintf(&w, "  %-14s %s\n", "also printed", cli.OneLine(strings.TrimSpace(h.GivenNames+" "+h.Surname+" "+h.Birth)))
+	}
 	if mark := r.SpecimenMark(); mark != "" {
 		fmt.Fprintf(&w, "  a specimen: %s\n", mark)
 	}
@@ -192,6 +195,9 @@ func describeWithoutMRZ(w *strings.Builder, d *document.Document) {
 				text += fmt.Sprintf(" DISAGREES: %q", other)
 			}
 			sources = append(sources, text)
+		}
+		if len(sources) == 1 {
+			sources[0] += " only"
 		}
 		if f.Value == document.NoExpiry {
 			f.Value = "never"
