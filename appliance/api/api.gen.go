@@ -1612,7 +1612,7 @@ type ChipForm struct {
 	// Chip EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together
 	Chip [][]byte `json:"chip"`
 
-	// ChipResponse The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, without the status bytes. Needs DG15
+	// ChipResponse The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, with or without the status bytes 90 00. Needs DG15
 	ChipResponse *[]byte `json:"chip_response,omitempty"`
 }
 
@@ -1642,6 +1642,9 @@ type ChipReport struct {
 
 	// Status Passive authentication: `authentic`, `unknown_csca`, `unsupported`, `revoked`, `tampered`, `invalid_signer` or `malformed`
 	Status string `json:"status"`
+
+	// TestCsca The signature counts only because specimens are accepted
+	TestCsca *bool `json:"test_csca,omitempty"`
 }
 
 // Client defines model for Client.

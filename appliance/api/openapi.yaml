@@ -5269,6 +5269,7 @@ components:
         csca: {type: string, description: Subject of the CSCA that certified the signer}
         signed_at: {type: string, format: date-time}
         crl_checked: {type: boolean, description: Whether the trust store had a CRL of the CSCA's country}
+        test_csca: {type: boolean, description: The signature counts only because specimens are accepted}
         mrz: {type: array, items: {type: string}, description: "The lines of DG1, if the chip is authentic"}
         matched: {type: boolean, description: Whether the face match used the chip's portrait}
     NearestDecision:
@@ -5350,7 +5351,7 @@ components:
         chip_response:
           type: string
           format: binary
-          description: "The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, without the status bytes. Needs DG15"
+          description: "The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, with or without the status bytes 90 00. Needs DG15"
     VerificationForm:
       type: object
       additionalProperties: false

@@ -24,9 +24,20 @@ func Chip(t testing.TB) chip.Files {
 // ChipOf returns the same chip as Chip, signed by another issuer.
 func ChipOf(t testing.TB, issuer *testissuer.Issuer) chip.Files {
 	t.Helper()
-	portrait := specimens.get("chip portrait", func() []byte {
+	return issueChip(t, issuer, "samples/obama.jpg")
+}
+
+// ChipShowing returns the same chip as Chip, with the given sample as the signed portrait.
+func ChipShowing(t testing.TB, sample string) chip.Files {
+	t.Helper()
+	return issueChip(t, testIssuer(t), sample)
+}
+
+func issueChip(t testing.TB, issuer *testissuer.Issuer, sample string) chip.Files {
+	t.Helper()
+	portrait := specimens.get("chip portrait "+sample, func() []byte {
 		var b bytes.Buffer
-		if err := specimen.WriteJPEG(&b, Portrait(t, "samples/obama.jpg").FitWithin(480), 85); err != nil {
+		if err := specimen.WriteJPEG(&b, Portrait(t, sample).FitWithin(480), 85); err != nil {
 			t.Fatal(err)
 		}
 		return b.Bytes()

@@ -47,8 +47,14 @@ func TestSessionWithChip(t *testing.T) {
 	does[object](t, s, "branch", "session", "evidence", first.ID, "chip", "--purpose", "review", "--out", filepath.Join(pictures, "chip.zip"))
 
 	other := does[session](t, s, "branch", append([]string{"session", "create"}, consent...)...)
-	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 0 || !strings.Contains(o.stdout, "try 1") {
+	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 0 || !strings.Contains(o.stdout, "try 1") ||
+		!strings.Contains(o.stdout, "instead of AA.bin") {
 		t.Errorf("%+v", o)
+	}
+	for slot, want := range map[string]string{"chip": "ask for document_front", "photo": "use one of document_front, document_back"} {
+		if o := s.as(t, "branch", "case", "retake", other.ID, slot); o.code == 0 || !strings.Contains(o.stderr, want) {
+			t.Errorf("%+v", o)
+		}
 	}
 	write(dir, "DG3.bin", slices.Concat([]byte{0x63}, files.Data[chip.DG2][1:]))
 	if o := s.as(t, "branch", "session", "put", other.ID, "chip", dir); o.code != 3 || !strings.Contains(o.stderr, "fingerprints") {

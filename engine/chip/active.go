@@ -14,6 +14,14 @@ const oidActiveAuthentication = "2.23.136.1.1.5"
 // checkResponse does active authentication (Doc 9303-11, section 6.1) with data groups whose hashes are
 // verified. It returns ErrTampered only if the response is wrong, and another error if it cannot tell.
 func checkResponse(groups map[string][]byte, nonce, response []byte) error {
+	// Readers may leave the status word on, and a signature may also end in these bytes by chance.
+	if bare, ok := bytes.CutSuffix(response, []byte(statusOK)); ok && checkSignedNonce(groups, nonce, bare) == nil {
+		return nil
+	}
+	return checkSignedNonce(groups, nonce, response)
+}
+
+func checkSignedNonce(groups map[string][]byte, nonce, response []byte) error {
 	switch {
 	case groups[DG15] == nil:
 		return errors.New("EF.SOD lists DG15, but it was not sent")

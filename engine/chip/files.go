@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // These are the keys of Files.Data that have a meaning here. The other data groups are only hashed.
@@ -30,8 +31,14 @@ const (
 	MaxFileSize = 1 << 20
 	MaxSize     = 2 << 20
 
-	maxResponseSize = maxRSABits / 8
+	maxResponseSize = maxRSABits/8 + len(statusOK)
 )
+
+// statusOK is the status word that ends a chip's every successful answer.
+const statusOK = "\x90\x00"
+
+// maxHeaderSize is the size of a file's tag and length, which can be printable by chance.
+const maxHeaderSize = 6
 
 // unneeded stands for the files of a chip that authentication does not use.
 const unneeded = "unneeded"
@@ -39,7 +46,7 @@ const unneeded = "unneeded"
 // Files holds what was read from a chip.
 type Files struct {
 	Data     map[string][]byte // by "SOD" and "DG1" to "DG16"
-	Response []byte            // the chip's signature of the nonce, without the status word
+	Response []byte            // the chip's signature of the nonce, with or without the status word 90 00
 }
 
 // identify returns what a file is according to its tag, or "".
@@ -83,7 +90,7 @@ func (f *Files) Add(name string, b []byte) error {
 	case kind == unneeded:
 		return nil
 	case kind == "" || !isWhole(b):
-		err = malformed("this is no complete EF.SOD or data group; send the bytes as they are on the chip, not as text")
+		err = explainBroken(kind, b)
 	case twice && !bytes.Equal(old, b):
 		err = malformed("there are two different files for %s", kind)
 	}
@@ -95,6 +102,31 @@ func (f *Files) Add(name string, b []byte) error {
 	}
 	f.Data[kind] = b
 	return nil
+}
+
+// explainBroken says why a file is not exactly one EF.SOD or data group.
+func explainBroken(kind string, b []byte) error {
+	file := newReader(b)
+	file.next()
+	isText := !bytes.ContainsFunc(b, func(r rune) bool { return r > '~' || r < ' ' && !unicode.IsSpace(r) })
+	switch {
+	case len(b) == 0:
+		return malformed("the file is empty")
+	case isText && len(b) > maxHeaderSize:
+		return malformed("the file is text; send the bytes as they are on the chip, not in hexadecimal or Base64")
+	case kind == "":
+		return malformed("the file does not begin like EF.SOD or a data group")
+	case *file.err != nil:
+		return malformed("%s is cut off after %d bytes; read it again", kind, len(b))
+	case string(file.rest) == statusOK:
+		return malformed("%s has 2 extra bytes at its end; remove the status bytes 90 00", kind)
+	}
+	return malformed("%s has %d extra bytes at its end; send only as many as its length says", kind, len(file.rest))
+}
+
+// IsUsualName reports whether a file is named after what it holds, such as EF_SOD.bin or DG2.dat.
+func IsUsualName(name string) bool {
+	return regexp.MustCompile(`(?i)^(ef[._ -]?)?(sod|(dg|data[_ -]?group)[_ -]?\d+)(\.(bin|dat|der))?$`).MatchString(name)
 }
 
 // isWhole reports whether a file is one element.
@@ -110,6 +142,9 @@ func isWhole(b []byte) bool {
 func (f Files) Check() error {
 	if err := f.checkSet(); err != nil {
 		return err
+	}
+	if len(f.Response) == len(statusOK) {
+		return malformed("the response to the nonce is only the status bytes % X; ask the chip again, or leave the response out", f.Response)
 	}
 	if _, err := parseSOD(f.Data[SOD]); err != nil {
 		return err
@@ -159,7 +194,6 @@ func ReadDir(dir fs.FS) (Files, error) {
 	if err != nil {
 		return Files{}, err
 	}
-	chipName := regexp.MustCompile(`(?i)^(ef[._ -]?)?(sod|(dg|data[_ -]?group)[_ -]?\d+)(\.(bin|dat|der))?$`)
 	var f Files
 	for _, entry := range entries {
 		name := entry.Name()
@@ -169,12 +203,15 @@ func ReadDir(dir fs.FS) (Files, error) {
 		case strings.EqualFold(name, ResponseFile):
 			f.Response = b
 		case len(b) == 0: // readers leave an empty file for a group that the chip refused them
-		case chipName.MatchString(name) || identify(b) != "" && isWhole(b):
+		case IsUsualName(name) || identify(b) != "" && isWhole(b):
 			err = f.Add(name, b)
 		}
 		if err != nil {
 			return Files{}, err
 		}
+	}
+	if f.Response != nil && len(f.Response) == 0 && f.Data[DG15] != nil {
+		return Files{}, malformed("%s is empty; put the chip's response into it, or remove it", ResponseFile)
 	}
 	return f, nil
 }

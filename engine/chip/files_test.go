@@ -6,6 +6,7 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -64,6 +65,23 @@ func TestCheck(t *testing.T) {
 	} {
 		if err := c.files.Check(); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", what, err, c.want)
+		}
+	}
+}
+
+func TestAddNamesTheFault(t *testing.T) {
+	f := must(issuer(testissuer.Options{}).Issue(passport("UTO")))
+	for want, b := range map[string][]byte{
+		"is empty":              {},
+		"DG2 is cut off":        f.Data[chip.DG2][:len(f.Data[chip.DG2])-1],
+		"status bytes 90 00":    slices.Concat(f.Data[chip.DG1], []byte{0x90, 0}),
+		"DG1 has 3 extra bytes": slices.Concat(f.Data[chip.DG1], []byte{1, 2, 3}),
+		"is text":               []byte(hex.EncodeToString(f.Data[chip.DG1])),
+		"does not begin like":   {0xff, 0xd8, 0xff},
+	} {
+		err := new(chip.Files).Add("dump.bin", b)
+		if !errors.Is(err, chip.ErrMalformed) || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "dump.bin") {
+			t.Errorf("got %v, want %q", err, want)
 		}
 	}
 }

@@ -1496,8 +1496,9 @@ type Complete struct {
 	Observed           *Observation           `protobuf:"bytes,87,opt,name=observed,proto3" json:"observed,omitempty"`
 	Assurance          string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // how the document was checked, for webhooks; empty: visually
 	CloningExcluded    bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
-	Alerts             []*ScreeningRecord     `protobuf:"bytes,40,rep,name=alerts,proto3" json:"alerts,omitempty"`     // for the person's screening history
-	Delisted           []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"` // of an approval: true matches that the screened lists no longer have
+	Alerts             []*ScreeningRecord     `protobuf:"bytes,40,rep,name=alerts,proto3" json:"alerts,omitempty"`                                         // for the person's screening history
+	Delisted           []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`                                     // of an approval: true matches that the screened lists no longer have
+	CloneSuspected     bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"` // the chip gave a wrong response
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1665,6 +1666,13 @@ func (x *Complete) GetDelisted() []*EntryRef {
 	return nil
 }
 
+func (x *Complete) GetCloneSuspected() bool {
+	if x != nil {
+		return x.CloneSuspected
+	}
+	return false
+}
+
 // Screened has the versions of the lists that a name was compared with.
 type Screened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1711,15 +1719,16 @@ func (x *Screened) GetVersions() []string {
 }
 
 type Return struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Attempt       uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
-	Slot          string                 `protobuf:"bytes,3,opt,name=slot,proto3" json:"slot,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	Retakes       map[string]string      `protobuf:"bytes,5,rep,name=retakes,proto3" json:"retakes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // why another picture is needed, by slot, where the session has retakes
-	ComputeMs     uint64                 `protobuf:"varint,87,opt,name=compute_ms,json=computeMs,proto3" json:"compute_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Session        string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Attempt        uint32                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Slot           string                 `protobuf:"bytes,3,opt,name=slot,proto3" json:"slot,omitempty"`
+	Reason         string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	Retakes        map[string]string      `protobuf:"bytes,5,rep,name=retakes,proto3" json:"retakes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // why another picture is needed, by slot, where the session has retakes
+	ComputeMs      uint64                 `protobuf:"varint,87,opt,name=compute_ms,json=computeMs,proto3" json:"compute_ms,omitempty"`
+	CloneSuspected bool                   `protobuf:"varint,88,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"` // the chip gave a wrong response
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Return) Reset() {
@@ -1792,6 +1801,13 @@ func (x *Return) GetComputeMs() uint64 {
 		return x.ComputeMs
 	}
 	return 0
+}
+
+func (x *Return) GetCloneSuspected() bool {
+	if x != nil {
+		return x.CloneSuspected
+	}
+	return false
 }
 
 type Fail struct {
@@ -7373,6 +7389,7 @@ type Session struct {
 	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"`                      // since when it has waited for its first decision by people; 0: it does not
 	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`                           // the challenge for active authentication
 	MonitoringEndedNs int64                  `protobuf:"varint,60,opt,name=monitoring_ended_ns,json=monitoringEndedNs,proto3" json:"monitoring_ended_ns,omitempty"` // of a monitoring record; 0: it goes on
+	CloneSuspected    bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`           // a verification has found a wrong response of the chip; never cleared
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -7643,6 +7660,13 @@ func (x *Session) GetMonitoringEndedNs() int64 {
 		return x.MonitoringEndedNs
 	}
 	return 0
+}
+
+func (x *Session) GetCloneSuspected() bool {
+	if x != nil {
+		return x.CloneSuspected
+	}
+	return false
 }
 
 type Evidence struct {
@@ -13633,7 +13657,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xf3\x05\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x9c\x06\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -13654,9 +13678,10 @@ const file_command_proto_rawDesc = "" +
 	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12:\n" +
 	"\x06alerts\x18( \x03(\v2\".gatehouse.command.ScreeningRecordR\x06alerts\x127\n" +
-	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\"&\n" +
+	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\x12'\n" +
+	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\"&\n" +
 	"\bScreened\x12\x1a\n" +
-	"\bversions\x18\x01 \x03(\tR\bversions\"\x85\x02\n" +
+	"\bversions\x18\x01 \x03(\tR\bversions\"\xae\x02\n" +
 	"\x06Return\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -13664,7 +13689,8 @@ const file_command_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12@\n" +
 	"\aretakes\x18\x05 \x03(\v2&.gatehouse.command.Return.RetakesEntryR\aretakes\x12\x1d\n" +
 	"\n" +
-	"compute_ms\x18W \x01(\x04R\tcomputeMs\x1a:\n" +
+	"compute_ms\x18W \x01(\x04R\tcomputeMs\x12'\n" +
+	"\x0fclone_suspected\x18X \x01(\bR\x0ecloneSuspected\x1a:\n" +
 	"\fRetakesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"R\n" +
@@ -14113,7 +14139,7 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\xf7\a\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\xa0\b\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -14155,7 +14181,8 @@ const file_command_proto_rawDesc = "" +
 	"inReviewNs\x12\x1d\n" +
 	"\n" +
 	"chip_nonce\x18n \x01(\fR\tchipNonce\x12.\n" +
-	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\"\xa4\x02\n" +
+	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\x12'\n" +
+	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\"\xa4\x02\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +

@@ -338,6 +338,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	a.countResult(s, p)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
 	s.Assurance, s.CloningExcluded = p.Assurance, p.CloningExcluded
+	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	if err := a.store(results, key(a.Tenant, s.Id), p.Result); err != nil {
 		return err
 	}
@@ -404,6 +405,7 @@ func (a *applier) returnForRetake(p *command.Return) error {
 	}
 	a.countRetakes(s, again)
 	s.State, s.Failure = Collecting, p.Reason
+	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	// The session's deadline may have passed during processing.
 	s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+s.TtlNs)
 	a.del(jobs, key(a.Tenant, s.Id))

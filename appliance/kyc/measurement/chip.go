@@ -25,11 +25,16 @@ type ChipReport struct {
 	CSCA       string    `json:"csca,omitempty"`
 	SignedAt   time.Time `json:"signed_at,omitzero"`
 	CRLChecked bool      `json:"crl_checked"`
+	// TestCSCA means that the signature counts only because specimens are accepted.
+	TestCSCA bool `json:"test_csca,omitempty"`
 	// MRZ holds the lines of DG1, if the chip is authentic.
 	MRZ []string `json:"mrz,omitempty"`
 	// Matched means that the face match used the chip's portrait, and not the printed one.
 	Matched bool `json:"matched"`
 }
+
+// SuspectsClone reports whether a wrong response stands against the chip. The report may be nil.
+func (c *ChipReport) SuspectsClone() bool { return c != nil && c.Clone == chip.CloneSuspected }
 
 // chipCheck holds what was measured of a chip. Its data is empty unless the chip is authentic.
 type chipCheck struct {
@@ -58,6 +63,9 @@ func (w *verification) authenticateChip(in Evidence) error {
 		anchors.CSCAs = append(anchors.CSCAs, issuer.CSCA)
 	}
 	r := chip.Verify(*in.Chip, anchors, in.Nonce)
+	if in.CloneSuspected && r.Clone != chip.CloneExcluded { // Otherwise a copy would pass by not answering again.
+		r.Clone = chip.CloneSuspected
+	}
 	w.chip = &chipCheck{Result: r, test: r.Status == chip.Authentic && isTest(r.CSCA)}
 	return nil
 }
@@ -182,7 +190,8 @@ func (w *verification) addChip(r *Result) {
 	if c == nil {
 		return
 	}
-	r.Chip = &ChipReport{Status: c.Status, Clone: c.Clone, SignedAt: c.SigningTime, CRLChecked: c.CRLChecked, MRZ: c.MRZ, Matched: c.matched}
+	r.Chip = &ChipReport{Status: c.Status, Clone: c.Clone, SignedAt: c.SigningTime, CRLChecked: c.CRLChecked, MRZ: c.MRZ, Matched: c.matched,
+		TestCSCA: c.test}
 	if c.Err != nil {
 		r.Chip.Problem = c.Err.Error()
 	}

@@ -1,10 +1,14 @@
 package measurement
 
 import (
+	"errors"
+
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/document"
 )
+
+const unusedChip = "the chip's data was not used"
 
 // addChipSignals adds the chip's signals. Without a chip there are none, so such decisions are unaffected.
 func (w *verification) addChipSignals(l *signalList, spent map[string]float64) {
@@ -12,25 +16,17 @@ func (w *verification) addChipSignals(l *signalList, spent map[string]float64) {
 	if c == nil {
 		return
 	}
-	if why := w.whyChipUnproven(); why != "" {
+	if why := w.whyChipUnproven(); why != "" && !w.isChipContradicted() {
 		l.addMissing(ruleset.Chip, why)
 	} else {
-		l.addFact(ruleset.Chip, true, 0)
+		l.addFact(ruleset.Chip, why == "", 0).Note = why
 	}
 	c.addAuthenticity(l, spent["chip"])
+	c.addOriginality(l)
 	if c.Status != chip.Authentic {
-		for _, name := range []string{ruleset.ChipOriginal, ruleset.ChipData, ruleset.ChipPortrait} {
-			l.addMissing(name, "the chip's data was not used")
-		}
+		l.addMissing(ruleset.ChipData, unusedChip)
+		l.addMissing(ruleset.ChipPortrait, unusedChip)
 		return
-	}
-	switch c.Clone {
-	case chip.CloneExcluded, chip.CloneSuspected:
-		l.addFact(ruleset.ChipOriginal, c.Clone == chip.CloneExcluded, 0)
-	case chip.CloneNotSupported:
-		l.addMissing(ruleset.ChipOriginal, "the chip has no active authentication")
-	default:
-		l.addMissing(ruleset.ChipOriginal, "the chip has active authentication, but no response could be checked")
 	}
 	if w.reading.chip == document.ChipNotCompared {
 		l.addMissing(ruleset.ChipData, "the pictured MRZ was not read well enough")
@@ -46,6 +42,34 @@ func (w *verification) addChipSignals(l *signalList, spent map[string]float64) {
 		l.addMeasured(ruleset.ChipPortrait, c.printed.Similarity, c.printed.Threshold, c.printed.Match, 0).Model = c.printed.Model
 	default:
 		l.addMissing(ruleset.ChipPortrait, "the printed portrait is "+string(w.portrait.defect))
+	}
+}
+
+// isChipContradicted reports whether a check of the chip has failed, as opposed to not having been possible.
+func (w *verification) isChipContradicted() bool {
+	c := w.chip
+	if c.Clone == chip.CloneSuspected {
+		return true
+	}
+	if c.Status != chip.Authentic {
+		return c.Status != chip.UnknownCSCA && c.Status != chip.Unsupported
+	}
+	return c.refuted || w.reading.chip != document.ChipAgrees && w.reading.chip != document.ChipNotCompared
+}
+
+// addOriginality adds the outcome of active authentication.
+func (c *chipCheck) addOriginality(l *signalList) {
+	switch {
+	case c.Clone == chip.CloneSuspected && !errors.Is(c.CloneErr, chip.ErrTampered):
+		l.addFact(ruleset.ChipOriginal, false, 0).Note = "an earlier reading gave a wrong response, and this one has no correct one"
+	case c.Clone == chip.CloneExcluded, c.Clone == chip.CloneSuspected:
+		l.addFact(ruleset.ChipOriginal, c.Clone == chip.CloneExcluded, 0)
+	case c.Status != chip.Authentic:
+		l.addMissing(ruleset.ChipOriginal, unusedChip)
+	case c.Clone == chip.CloneNotSupported:
+		l.addMissing(ruleset.ChipOriginal, "the chip has no active authentication")
+	default:
+		l.addMissing(ruleset.ChipOriginal, "the chip has active authentication, but no response could be checked")
 	}
 }
 

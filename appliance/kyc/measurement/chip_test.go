@@ -108,9 +108,21 @@ func TestChipsThatProveNothing(t *testing.T) {
 		if r.Decision == ruleset.Rejected || codes(r) != c.code || !strings.Contains(r.Assurance.String(), c.assurance) {
 			t.Errorf("%s: %s for %q, %s, %+v", c.name, r.Decision, codes(r), r.Assurance, r.Chip)
 		}
+		if failed := signal(t, r, ruleset.Chip).Status == engine.Failed; failed != strings.HasPrefix(c.code, "chip.") {
+			t.Errorf("%s: %+v", c.name, signal(t, r, ruleset.Chip))
+		}
 		if used := slices.Contains(r.Holder.Names, "ИВАН ИЛЬИЧ ИВАНОВ"); used != (r.Chip.Status == chip.Authentic) {
 			t.Errorf("%s: screened %q", c.name, r.Holder.Names)
 		}
+	}
+
+	in.Chip, in.CloneSuspected = issue(t, newIssuer(t, testissuer.Options{Seed: "unknown"}), page.lines, holder), true
+	m, err := v.Repeat(t.Context(), in, first.Repetition())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r, err := m.Decide(t.Context(), nil); err != nil || !strings.Contains(codes(r), "chip.copy") {
+		t.Errorf("an unknown CSCA clears a wrong response: %v", err)
 	}
 }
 

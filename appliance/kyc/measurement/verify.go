@@ -54,6 +54,7 @@ type Evidence struct {
 	Expected                       ExpectedIdentity
 	Chip                           *chip.Files // nil if no chip data was sent
 	Nonce                          []byte      // the challenge that the chip had to answer; nil if there was none
+	CloneSuspected                 bool        // an earlier reading of the chip gave a wrong response
 }
 
 // Result is the result of a verification.

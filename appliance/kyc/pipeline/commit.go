@@ -27,7 +27,7 @@ func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
 		return err
 	}
 	if again := neededRetakes(v.session, v.result, askForBack); len(again) > 0 {
-		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started))
+		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started), v.result.Chip.SuspectsClone())
 	} else {
 		err = p.complete(ctx, v)
 	}
@@ -70,7 +70,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	}
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
 		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
-		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started))}
+		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
 	if r.Assurance.Document != measurement.VisualCheck {
 		cmd.Assurance, cmd.CloningExcluded = r.Assurance.Document, r.Assurance.IsCloningExcluded()
 	}

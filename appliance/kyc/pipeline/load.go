@@ -46,7 +46,7 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 	if err != nil {
 		return nil, err
 	}
-	in := &measurement.Evidence{Expected: expected, Nonce: row.ChipNonce}
+	in := &measurement.Evidence{Expected: expected, Nonce: row.ChipNonce, CloneSuspected: row.CloneSuspected}
 	for _, e := range records.SortedEvidence(row.Evidence) {
 		if e.Refused != "" {
 			continue

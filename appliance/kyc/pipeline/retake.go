@@ -41,8 +41,10 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 	return again
 }
 
-// requestRetakes returns the session to the client for new pictures.
-func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string, spent time.Duration) error {
+// requestRetakes returns the session to the client for new pictures. The session remembers a suspected clone, because the
+// client may replace the chip data too.
+func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string, spent time.Duration,
+	cloneSuspected bool) error {
 	slots := slices.Sorted(maps.Keys(again))
 	var events []*command.Event
 	for _, slot := range slots {
@@ -50,7 +52,8 @@ func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *com
 	}
 	first := slots[0]
 	_, err := p.store.Propose(ctx, c, command.Type_RETURN, &command.Return{Session: row.Id, Attempt: row.Attempt,
-		Slot: first, Reason: again[first] + ":" + first, Retakes: again, ComputeMs: uint64(spent.Milliseconds())}, nil, events...)
+		Slot: first, Reason: again[first] + ":" + first, Retakes: again, ComputeMs: uint64(spent.Milliseconds()),
+		CloneSuspected: cloneSuspected}, nil, events...)
 	return err
 }
 
@@ -68,7 +71,7 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 	}
 	reason := cmp.Or(picture.Code(refused.Err), "picture_unusable")
 	if row.Retakes && records.TriesLeft(row, slot) > 0 {
-		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}, 0))
+		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}, 0, false))
 	}
 	e := returnEvent(c, row, slot, reason)
 	if records.TriesLeft(row, slot) == 0 { // no tries left, so the session fails

@@ -27,6 +27,8 @@ func ShortReason(code string) string {
 		return "Possible cloned chip"
 	case "chip.invalid":
 		return "Chip not authentic"
+	case "chip.not_compared":
+		return "Chip not compared"
 	case "chip.other_document":
 		return "Chip data differs"
 	case "chip.other_person":

@@ -21,7 +21,11 @@ func Chip(c *measurement.ChipReport) (all []Fact) {
 			all = append(all, Fact{name, value})
 		}
 	}
-	add("Signature", lookup([]Label{{string(chip.Authentic), "Authentic"}, {string(chip.UnknownCSCA), "Not proven: unknown CSCA"},
+	authentic := "Authentic"
+	if c.TestCSCA {
+		authentic = "Waived: signed under the test CSCA, whose key is public"
+	}
+	add("Signature", lookup([]Label{{string(chip.Authentic), authentic}, {string(chip.UnknownCSCA), "Not proven: unknown CSCA"},
 		{string(chip.Unsupported), "Not proven: unsupported algorithm or format"}, {string(chip.Revoked), "Revoked signer"},
 		{string(chip.Tampered), "Altered or misread"}, {string(chip.Malformed), "Damaged"}, {string(chip.InvalidSigner), "Signer not entitled"}},
 		string(c.Status)))
@@ -29,6 +33,9 @@ func Chip(c *measurement.ChipReport) (all []Fact) {
 	add("Signer", c.Signer)
 	add("CSCA", c.CSCA)
 	if c.Status != chip.Authentic {
+		if c.SuspectsClone() {
+			add("Cloning", "Suspected: wrong response in an earlier reading")
+		}
 		return all
 	}
 	if !c.SignedAt.IsZero() {

@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/wording"
 	"gatehouse/engine/chip"
 	"gatehouse/store/command"
@@ -34,7 +35,7 @@ func (d *resultDetail) withChipPortrait(all []ui.Picture, s *command.Session, pu
 }
 
 // withChip returns the applicant's own pair with the portrait that the match has used, and then the printed
-// portrait beside the chip's.
+// portrait beside the chip's. That pair comes first if the two differ, because a good match would distract from it.
 func (f *facesOf) withChip(own ui.FacePair, seen *resultDetail) []ui.FacePair {
 	if !seen.hasChipPortrait(f.Session.Session) {
 		return []ui.FacePair{own}
@@ -44,5 +45,9 @@ func (f *facesOf) withChip(own ui.FacePair, seen *resultDetail) []ui.FacePair {
 	if seen.Chip.Matched {
 		own.Faces = slices.Concat([]ui.Face{signed}, own.Faces[1:])
 	}
-	return []ui.FacePair{own, {Name: "Chip and print", Faces: []ui.Face{signed, printed}}}
+	both := ui.FacePair{Name: "Chip and print", Faces: []ui.Face{signed, printed}}
+	if hasFailed(f.Decision, ruleset.ChipPortrait) {
+		return []ui.FacePair{both, own}
+	}
+	return []ui.FacePair{own, both}
 }

@@ -34,7 +34,7 @@ func TestCaseShowsTheChip(t *testing.T) {
 	at, p := "/console/cases/"+a.Text(t, "case"), employ(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)
 	page, portrait := p.get(t, at).want(t, 200).page, "/console/sessions/"+id+"/pictures/chip?purpose=review"
-	for _, text := range []string{"Suspected: wrong response", "Chip is not a copy", "Chip and print", portrait} {
+	for _, text := range []string{"Suspected: wrong response", "Chip is not a copy", "Chip and print", "Waived: signed under the test CSCA", portrait} {
 		if !strings.Contains(page, text) {
 			t.Errorf("the page lacks %q", text)
 		}
@@ -56,5 +56,20 @@ func TestCaseShowsTheChip(t *testing.T) {
 	x := report.Sessions[0]
 	if last := x.Pictures[len(x.Pictures)-1]; x.Chip.Status != "authentic" || last.Slot != "chip" || len(last.JPEG) == 0 {
 		t.Errorf("the report has the status %q, and %d bytes of %s", x.Chip.Status, len(last.JPEG), last.Slot)
+	}
+}
+
+// A selfie that matches the print must not be the first thing that a reviewer sees of another person's chip.
+func TestCaseOpensOnDifferingPortraits(t *testing.T) {
+	n := shared.Node(t)
+	home := n.Tenant(t)
+	branch := home.Key(t, access.Operator)
+	id := branch.Filled(t)
+	branch.PutChip(t, id, appliancetest.ChipShowing(t, "samples/biden.jpg")).Want(t, 200)
+	a := branch.Decided(t, branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil))
+	at, p := "/console/cases/"+a.Text(t, "case"), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	if page := p.get(t, at).want(t, 200).page; !strings.Contains(page, " checked>Chip and print") {
+		t.Errorf("the page opens on another pair: %s", page)
 	}
 }

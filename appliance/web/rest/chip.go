@@ -52,11 +52,18 @@ func (f *chipForm) add(p *multipart.Part) error {
 			WithLimit(fmt.Sprintf("%d bytes in %d parts", chip.MaxSize, maxChipFiles))
 	case name == state.SlotChip:
 		f.parts++
-		return session.ChipProblem(f.files.Add(fmt.Sprintf("file %d", f.parts), b)) // the file's own name may name a person
+		file := p.FileName()
+		if !chip.IsUsualName(file) { // it may name a person
+			file = fmt.Sprintf("file %d", f.parts)
+		}
+		return session.ChipProblem(f.files.Add(file, b))
 	case f.files.Response != nil:
 		return problem.New(problem.Malformed, "the part %s appears twice", name).WithField(name)
+	case len(b) == 0:
+		return problem.New(problem.NotAChip, "the part %s is empty", name).WithField(name).
+			WithAdvice("send the chip's response to the nonce, or leave the part out")
 	}
-	f.files.Response = b // forms send an empty part for a field that was left out
+	f.files.Response = b
 	return nil
 }
 

@@ -96,6 +96,57 @@ func TestChipResponseOfAnotherSession(t *testing.T) {
 	}
 }
 
+// Only a correct response clears a wrong one, whether the checks or a reviewer reopened the session.
+func TestRetakeKeepsASuspectedClone(t *testing.T) {
+	home, op := operator(t)
+	reviewer, p, files := home.Key(t, access.Reviewer), appliancetest.Evidence(t), appliancetest.Chip(t)
+	submit := func(id, state string) *appliancetest.Response {
+		t.Helper()
+		a := op.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200)
+		if a.Text(t, "state") != state {
+			t.Fatalf("not %s: %s", state, a.Body)
+		}
+		return a
+	}
+	readAgain := func(id, of string, reading chip.Files) *appliancetest.Response {
+		t.Helper()
+		reviewer.Do(t, "POST", "/v1/cases/"+of+"/claim", nil).Want(t, 200)
+		reviewer.Do(t, "POST", "/v1/cases/"+of+"/retake", appliancetest.JSON(`{"pictures": [{"slot": "document_front"}]}`)).Want(t, 200)
+		op.PutChip(t, id, reading).Want(t, 200)
+		op.Put(t, id, "document_front", p.Document).Want(t, 200)
+		return submit(id, "review")
+	}
+	wantSuspected := func(a *appliancetest.Response) {
+		t.Helper()
+		c := reviewer.Do(t, "GET", "/v1/cases/"+a.Text(t, "case"), nil, purpose).Want(t, 200)
+		if a.Text(t, "decision.assurance.document") != "visual" || !bytes.Contains(c.Body, []byte("chip.copy")) {
+			t.Errorf("the suspicion is gone: %s\n%s", a.Body, c.Body)
+		}
+	}
+	wrong := appliancetest.Answered(t, files, "0102030405060708")
+
+	id := op.Filled(t)
+	op.PutChip(t, id, wrong).Want(t, 200)
+	of := submit(id, "review").Text(t, "case")
+	wantSuspected(readAgain(id, of, files))
+	correct := appliancetest.Answered(t, files, nonceOf(t, op, id))
+	correct.Response = append(correct.Response, 0x90, 0) // as some readers leave it
+	if a := readAgain(id, of, correct); a.Text(t, "decision.assurance.cloning_excluded") != "true" {
+		t.Errorf("a correct response does not count: %s", a.Body)
+	}
+
+	home, op = operator(t)
+	reviewer, id = home.Key(t, access.Reviewer), op.Create(t)
+	op.PutChip(t, id, wrong).Want(t, 200)
+	op.Put(t, id, "document_front", p.Selfie).Want(t, 200)
+	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	submit(id, "collecting")
+	op.PutChip(t, id, files).Want(t, 200)
+	op.Put(t, id, "document_front", p.Document).Want(t, 200)
+	op.Put(t, id, "selfie", p.Selfie).Want(t, 200)
+	wantSuspected(submit(id, "review"))
+}
+
 func TestChipInOneCall(t *testing.T) {
 	_, op := operator(t)
 	files := appliancetest.Chip(t)
@@ -137,6 +188,9 @@ func TestChipRefusals(t *testing.T) {
 	op.PutChip(t, id, with("picture", appliancetest.Evidence(t).Document)).Refused(t, "not-a-chip")
 	op.PutChip(t, id, with("large", make([]byte, chip.MaxFileSize+1))).Refused(t, "too-large")
 	op.PutChip(t, id, files, appliancetest.Part{Name: "nonce", Bytes: []byte("01020304")}).Refused(t, "unknown-member")
+	for _, response := range [][]byte{{}, {0x6d, 0}} {
+		op.PutChip(t, id, files, appliancetest.Part{Name: "chip_response", Bytes: response}).Refused(t, "not-a-chip")
+	}
 	op.Put(t, id, "chip", files.Data[chip.SOD]).Refused(t, "bad-value")
 	for _, tag := range []byte{0x63, 0x76} { // DG3 and DG4
 		biometric := slices.Concat([]byte{tag}, files.Data[chip.DG2][1:])

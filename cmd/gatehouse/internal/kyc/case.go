@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
 )
 
 func CaseCommands() []cli.Command {
@@ -234,6 +235,9 @@ document.unread, document.several, selfie.blurred, selfie.light, selfie.no_face,
 selfie.several_faces or liveness.doubtful.
 Without --reason, they are only asked for a new picture.
 
+To have the chip read again, ask for document_front and tell the branch: the reopened
+session also accepts new chip data.
+
 Example:
   gatehouse case retake cas_06c2t0e6o1qk5f3b2a1s9d8f7g selfie --reason selfie.blurred`,
 			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
@@ -256,8 +260,11 @@ func runCaseRetake(ctx context.Context, c *cli.Call, args []string, reason api.R
 	}
 	p := api.CaseRetake{}
 	for _, slot := range args[1:] {
+		if slot == state.SlotChip {
+			return fmt.Errorf("%w: the chip cannot be asked for by itself; ask for document_front, and have the branch send the chip with it", cli.ErrUsage)
+		}
 		if !api.Slot(slot).Valid() {
-			return fmt.Errorf("%w: unknown slot %q; use one of %s", cli.ErrUsage, slot, slotNames)
+			return fmt.Errorf("%w: unknown slot %q; use one of %s", cli.ErrUsage, slot, pictureSlotNames())
 		}
 		p.Pictures = append(p.Pictures, api.CasePicture{Slot: api.Slot(slot), Reason: &reason})
 	}

@@ -24,10 +24,10 @@ import (
 	"gatehouse/store/state"
 )
 
-// slotNames lists the evidence slots for a message.
-func slotNames() string {
+// pictureSlotNames lists the slots of pictures for a message.
+func pictureSlotNames() string {
 	frames := state.SlotsOfKind(state.FrameSlot)
-	all := slices.Concat(state.SlotsOfKind(state.PictureSlot), []string{frames[0] + " … " + frames[len(frames)-1]}, state.SlotsOfKind(state.ChipSlot))
+	all := slices.Concat(state.SlotsOfKind(state.PictureSlot), []string{frames[0] + " … " + frames[len(frames)-1]})
 	return strings.Join(all, ", ")
 }
 
@@ -258,7 +258,7 @@ func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {
 	}
 	slot := api.Slot(args[1])
 	if !slot.Valid() {
-		return fmt.Errorf("%w: unknown slot %q; use one of %s", cli.ErrUsage, args[1], slotNames())
+		return fmt.Errorf("%w: unknown slot %q; use one of %s, %s", cli.ErrUsage, args[1], pictureSlotNames(), state.SlotChip)
 	}
 	p, done, err := openPicture(ctx, args[2])
 	if err != nil {

@@ -73,13 +73,26 @@ func runSessionPutChip(ctx context.Context, c *cli.Call, session, dir string) er
 	if err != nil {
 		return err
 	}
+	var note string
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.Chip, error) {
 		s, err := n.Session(ctx, session, 0)
 		if err != nil {
 			return nil, err
 		}
+		if d.specimen != nil && s.ChipNonce != nil {
+			note = d.describeAnswer()
+		}
 		return d.put(ctx, n, s)
-	}, func(e *api.Chip) string { return fmt.Sprintf("Evidence %s: %s\n", e.Id, describeChip(e)) })
+	}, func(e *api.Chip) string { return fmt.Sprintf("Evidence %s: %s\n%s", e.Id, describeChip(e), note) })
+}
+
+// describeAnswer says that the command has answered in a specimen's place, lest a test of a stale response mislead.
+func (d *chipDir) describeAnswer() string {
+	const answered = "This is a specimen chip, so a fresh response to the session's nonce was sent"
+	if len(d.files.Response) > 0 {
+		return answered + " instead of " + chip.ResponseFile + ".\n"
+	}
+	return answered + ".\n"
 }
 
 func describeChip(e *api.Chip) string { return fmt.Sprintf("chip, %d bytes, try %d", e.Bytes, e.Tries) }

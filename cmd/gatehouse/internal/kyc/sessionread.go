@@ -129,7 +129,7 @@ Example:
 						return err
 					}
 					if *out == "" || state.LookupSlot(args[1]).Name == "" {
-						return fmt.Errorf("%w: requires --out FILE and one of the slots %s", cli.ErrUsage, slotNames())
+						return fmt.Errorf("%w: requires --out FILE and one of the slots %s, chip", cli.ErrUsage, pictureSlotNames())
 					}
 					return runSessionEvidence(ctx, c, args[0], api.Slot(args[1]), api.Purpose(*purpose), *out, *force)
 				}
