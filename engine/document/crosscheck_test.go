@@ -206,6 +206,7 @@ func TestSpecimenMarks(t *testing.T) {
 func TestOverprint(t *testing.T) {
 	d := passport()
 	d.MRZ.Fields.Surname = "SAMPLE"
+	d.fillFields()
 	for _, c := range []struct {
 		text   string
 		height float64

@@ -67,9 +67,15 @@ func TestNationalVariants(t *testing.T) {
 
 // Some specimens and early documents are printed with a filler too many.
 func TestLineThatIsTooLong(t *testing.T) {
-	d := read(t, typeset(t, "I<UTOD231458907<<<<<<<<<<<<<<<<", "7408122F1204159UTO<<<<<<<<<<<6", "ERIKSSON<<ANNA<MARIA<<<<<<<<<<<<"))
-	if d.MRZ == nil || !d.MRZ.Valid || d.MRZ.Fields.Number != "D23145890" || d.MRZ.Fields.Surname != "ERIKSSON" {
-		t.Errorf("read %+v", d.MRZ)
+	want := []string{"I<UTOD231458907<<<<<<<<<<<<<<<", "7408122F1204159UTO<<<<<<<<<<<6", "ERIKSSON<<ANNA<MARIA<<<<<<<<<<"}
+	for _, spare := range [][2]string{{"<", "<"}, {"", "<<"}} {
+		if d := read(t, typeset(t, want[0]+spare[0], want[1], want[2]+spare[1])); d.MRZ == nil || !d.Trusted || !slices.Equal(d.MRZ.Lines, want) {
+			t.Errorf("%q: read %+v", spare, d.MRZ)
+		}
+	}
+	// Lines of three different lengths may be misread, and are then not trusted.
+	if d := read(t, typeset(t, want[0]+"<", want[1], want[2]+"<<")); d.Trusted && !slices.Equal(d.MRZ.Lines, want) {
+		t.Errorf("trusted %+v", d.MRZ)
 	}
 }
 
