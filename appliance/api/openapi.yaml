@@ -2172,6 +2172,7 @@ paths:
           description: "An archive of `SOD.bin`, `DG1.bin`, `DG2.bin` and so on, with the response as `AA.bin`"
           content:
             application/zip: {schema: {type: string, format: binary}}
+            application/octet-stream: {schema: {type: string, format: binary}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
