@@ -105,6 +105,11 @@ func parseCurve(e *element) (*curve.Curve, error) {
 	return c, nil
 }
 
+// equal reports whether both are the same usable key, however it was encoded.
+func (k publicKey) equal(other publicKey) bool {
+	return k.rsa != nil && other.rsa != nil && k.rsa.Equal(other.rsa) || k.ec != nil && other.ec != nil && k.ec.Equal(other.ec)
+}
+
 func (k publicKey) String() string {
 	switch {
 	case k.rsa != nil:

@@ -125,3 +125,20 @@ func TestExplicitParametersMustEqualAKnownCurve(t *testing.T) {
 		t.Errorf("a key off the curve: %v", err)
 	}
 }
+
+// A key's self-signed and link certificates may have different key identifiers, and whoever stole the key chooses which to name.
+func TestADistrustedKeyCertifiesNothing(t *testing.T) {
+	first, stolen, third := issuer(testissuer.Options{Seed: "1"}), issuer(testissuer.Options{Seed: "2"}), issuer(testissuer.Options{Seed: "3"})
+	d := passport("UTO")
+	d.Links = []*chip.Certificate{must(first.Link(stolen)), must(stolen.Link(third))}
+	otherID := *stolen.CSCA
+	otherID.KeyID = []byte("another")
+	for signer, f := range map[string]chip.Files{"its signer": must(stolen.Issue(d)), "its successor's signer": must(third.Issue(d))} {
+		anchors := first.Anchors()
+		expect(t, signer, f, anchors, chip.Authentic)
+		for what, c := range map[string]*chip.Certificate{"distrusted": stolen.CSCA, "distrusted under another identifier": &otherID} {
+			anchors.Distrusted = []*chip.Certificate{c}
+			expect(t, signer+", "+what, f, anchors, chip.UnknownCSCA)
+		}
+	}
+}

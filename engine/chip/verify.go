@@ -110,8 +110,10 @@ func (r *Result) checkSigner(s *signedData, anchors Anchors, issuer string) erro
 	if err != nil {
 		return err
 	}
-	if slices.Contains(anchors.Distrusted, c.anchor) {
-		return fmt.Errorf("%w: the key of %q is distrusted", ErrUnknownCSCA, c.anchor.Subject)
+	for _, csca := range slices.Concat(c.issuers, c.above) { // Keys decide, because a link may give one another name or identifier.
+		if slices.ContainsFunc(anchors.Distrusted, func(d *Certificate) bool { return d.key.equal(csca.key) }) {
+			return fmt.Errorf("%w: the key of %q is distrusted", ErrUnknownCSCA, csca.Subject)
+		}
 	}
 	r.CSCA = c.anchor
 	if r.CRLChecked, err = c.checkRevocation(s.signer, anchors); err != nil {
