@@ -10,8 +10,11 @@ import (
 // readsAge matches a condition that reads the holder's age.
 var readsAge = regexp.MustCompile(`\b` + varAge + `\b`)
 
+// readsCountry matches a condition that reads the holder's nationality or the document's issuer.
+var readsCountry = regexp.MustCompile(`\b(` + varNationality + `|` + varIssuer + `)\b`)
+
 // adaptWithoutMRZ corrects the reasons of a set that expects every document to have an MRZ. Another picture is
-// not requested for an MRZ that does not exist, and a date that no check digit protects leads to review at worst.
+// not requested for an MRZ that does not exist, and a date, name or country from the print leads to review at worst.
 // Nobody is approved by this, because the mandatory rules require an MRZ.
 func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 	failed := func(name string) bool { return f[name].Status == engine.Failed }
@@ -33,6 +36,9 @@ func (r *Rules) adaptWithoutMRZ(held []Reason, f signalSet) []Reason {
 		}) {
 			e := explanation{Reason: "document.printed_date", Text: reason.Text + "; the date may be misread, so compare it with the picture",
 				Escalate: reason.Escalate}
+			held[i] = r.newReason(e, reason.Rule, reason.Signal, Review)
+		} else if readsCountry.MatchString(c.When) || failed(ExpectedName) && slices.Contains(c.signals, ExpectedName) {
+			e := explanation{Reason: reason.Code, Text: reason.Text + "; the print may be misread, so compare it with the picture", Escalate: reason.Escalate}
 			held[i] = r.newReason(e, reason.Rule, reason.Signal, Review)
 		}
 	}

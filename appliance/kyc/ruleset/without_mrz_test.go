@@ -41,3 +41,16 @@ func TestPrintedDateNeverRejects(t *testing.T) {
 		}
 	}
 }
+
+func TestPrintedNameOrCountryNeverRejects(t *testing.T) {
+	for _, when := range []string{`failed("subject.expected_name")`, `nationality != "AUT"`, `issuer != "AUT"`} {
+		rules := compiled(t, strings.Replace(document(when), `"review","reason":"code"`, `"rejected","reason":"code"`, 1)).
+			WithAttributes(ruleset.Attributes{Nationality: "AUS", Issuer: "AUS"})
+		if d := decided(t, rules, failing(ruleset.MRZ, ruleset.MachineReadable, ruleset.ExpectedName)); d.Outcome != ruleset.Review {
+			t.Errorf("%s, from the print: %s for %s", when, d.Outcome, reasons(d))
+		}
+		if d := decided(t, rules, failing(ruleset.ExpectedName)); d.Outcome != ruleset.Rejected {
+			t.Errorf("%s, from the MRZ: %s for %s", when, d.Outcome, reasons(d))
+		}
+	}
+}
