@@ -91,11 +91,14 @@ func TestReadTruthPairsTheSidesOfCards(t *testing.T) {
 		`b-back,"identity card, back",BBB,,,,,,`,
 		`a-front,"identity card, front",AAA,,,,,,`,
 		`c-front,"identity card, front",CCC,,,,,,`,
+		`d-back,"identity card, back",DDD,,,,000000000,,`,
+		`d-front,"identity card, front",DDD,,,,123456789,,`,
 		`licence,"driving licence, Europe",AAA,,,,,,`,
 		`passport,passport,AAA,,,,,,zone's expiry differs from the print`,
 	}, "\n")))
 	got, err := readTruth(path)
-	if want := []published{{front: "a-front", back: "a-back"}, {front: "passport", differs: true}}; err != nil || !slices.Equal(got, want) {
+	want := []published{{front: "a-front", back: "a-back"}, {front: "d-front", back: "d-back", differs: true}, {front: "passport", differs: true}}
+	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }

@@ -33,7 +33,7 @@ func readTruth(path string) ([]published, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	const file, kind, country, note = 0, 1, 2, 8
+	const file, kind, country, number, note = 0, 1, 2, 6, 8
 	if len(rows) == 0 || len(rows[0]) <= note || rows[0][note] != "note" {
 		return nil, fmt.Errorf("%s: want the columns file, kind, country, surname, given, birth, number, expiry, note", path)
 	}
@@ -49,6 +49,7 @@ func readTruth(path string) ([]published, error) {
 			})
 			if front >= 0 {
 				p.front, p.back = rows[front][file], row[file]
+				p.differs = p.differs || rows[front][number] != row[number]
 				all = append(all, p)
 			}
 		}
