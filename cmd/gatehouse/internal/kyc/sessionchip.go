@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/gatehouse/internal/local"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
 )
@@ -23,12 +23,9 @@ type chipDir struct {
 }
 
 func readChipDir(dir string) (*chipDir, error) {
-	files, err := chip.ReadDir(os.DirFS(dir))
-	if err == nil {
-		err = files.Check()
-	}
+	files, err := local.ReadChipDir(dir)
 	if err != nil {
-		return nil, &cli.InputError{File: dir, Err: err}
+		return nil, err
 	}
 	issuer, err := testissuer.New(testissuer.Options{})
 	if err != nil {

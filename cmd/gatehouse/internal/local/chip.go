@@ -45,7 +45,7 @@ func (f *chipFlags) read(ctx context.Context) (*chip.Files, error) {
 	case f.dir == "":
 		return nil, nil
 	}
-	files, err := readChipDir(f.dir)
+	files, err := ReadChipDir(f.dir)
 	if err != nil {
 		return nil, err
 	}
@@ -61,9 +61,10 @@ func (f *chipFlags) read(ctx context.Context) (*chip.Files, error) {
 	return &files, nil
 }
 
-func readChipDir(dir string) (chip.Files, error) {
+// ReadChipDir reads and checks the files of a chip, so that every command refuses a bad directory in the same words.
+func ReadChipDir(dir string) (chip.Files, error) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-		return chip.Files{}, &cli.InputError{File: dir, Err: errors.New("not a directory; --chip takes the directory with EF.SOD and the data groups")}
+		return chip.Files{}, &cli.InputError{File: dir, Err: errors.New("not a directory; name the directory with EF.SOD and the data groups")}
 	}
 	files, err := chip.ReadDir(os.DirFS(dir))
 	if err == nil {
@@ -114,7 +115,7 @@ func (f *chipFlags) answer() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	files, err := readChipDir(f.dir)
+	files, err := ReadChipDir(f.dir)
 	if err != nil {
 		return "", err
 	}
