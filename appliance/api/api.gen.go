@@ -10,12 +10,15 @@ import (
 // Defines values for ApiVersion.
 const (
 	ApiVersionN2 ApiVersion = "2"
+	ApiVersionN3 ApiVersion = "3"
 )
 
 // Valid indicates whether the value is a known member of the ApiVersion enum.
 func (e ApiVersion) Valid() bool {
 	switch e {
 	case ApiVersionN2:
+		return true
+	case ApiVersionN3:
 		return true
 	default:
 		return false
@@ -742,6 +745,7 @@ func (e SearchOutcome) Valid() bool {
 // Defines values for SessionFilter.
 const (
 	SessionFilterApproved    SessionFilter = "approved"
+	SessionFilterCancelled   SessionFilter = "cancelled"
 	SessionFilterCollecting  SessionFilter = "collecting"
 	SessionFilterCreated     SessionFilter = "created"
 	SessionFilterErased      SessionFilter = "erased"
@@ -758,6 +762,8 @@ const (
 func (e SessionFilter) Valid() bool {
 	switch e {
 	case SessionFilterApproved:
+		return true
+	case SessionFilterCancelled:
 		return true
 	case SessionFilterCollecting:
 		return true
@@ -838,6 +844,7 @@ func (e SessionPriority) Valid() bool {
 // Defines values for SessionState.
 const (
 	SessionStateApproved    SessionState = "approved"
+	SessionStateCancelled   SessionState = "cancelled"
 	SessionStateCollecting  SessionState = "collecting"
 	SessionStateCreated     SessionState = "created"
 	SessionStateErased      SessionState = "erased"
@@ -855,6 +862,8 @@ const (
 func (e SessionState) Valid() bool {
 	switch e {
 	case SessionStateApproved:
+		return true
+	case SessionStateCancelled:
 		return true
 	case SessionStateCollecting:
 		return true
@@ -1915,7 +1924,7 @@ type EndedMonitoring struct {
 	// Session The monitoring record
 	Session string `json:"session"`
 
-	// State Only a session of the kind `monitoring` is `monitored` or `unmonitored`
+	// State Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`
 	State   SessionState `json:"state"`
 	Subject string       `json:"subject"`
 }
@@ -3675,8 +3684,9 @@ type SecurityReport struct {
 // Session defines model for Session.
 type Session struct {
 	// Attempt How often processing was started
-	Attempt *int     `json:"attempt,omitempty"`
-	Audit   *LogHead `json:"audit,omitempty"`
+	Attempt     *int       `json:"attempt,omitempty"`
+	Audit       *LogHead   `json:"audit,omitempty"`
+	CancelledAt *time.Time `json:"cancelled_at,omitempty"`
 
 	// Case The case of a session that people must decide. Absent in lists
 	Case *string `json:"case,omitempty"`
@@ -3713,7 +3723,7 @@ type Session struct {
 	// Review What people decided. Absent until they have
 	Review *Review `json:"review,omitempty"`
 
-	// State Only a session of the kind `monitoring` is `monitored` or `unmonitored`
+	// State Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`
 	State       SessionState `json:"state"`
 	Subject     string       `json:"subject"`
 	SubmittedAt *time.Time   `json:"submitted_at,omitempty"`
@@ -3732,7 +3742,7 @@ type SessionEvent struct {
 	Id    string `json:"id"`
 }
 
-// SessionFilter Only a session of the kind `monitoring` is `monitored` or `unmonitored`
+// SessionFilter Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`
 type SessionFilter string
 
 // SessionKind defines model for SessionKind.
@@ -3762,7 +3772,7 @@ type SessionRequest struct {
 	SubjectRef *string `json:"subject_ref,omitempty"`
 }
 
-// SessionState Only a session of the kind `monitoring` is `monitored` or `unmonitored`
+// SessionState Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`
 type SessionState string
 
 // Sessions defines model for Sessions.

@@ -19,7 +19,9 @@ info:
     stable `type`, where applicable the `field` and the `limit`, and what to do `next`.
     Unknown members and query parameters are refused.
 
-    **Versions.** This is version 2: send `Gatehouse-Version: 2` with every request. A
+    **Versions.** This is version 3: send `Gatehouse-Version: 3` with every request. Version 2
+    differs in two values: it shows a cancelled session as `expired`, and the presence `photo`
+    as `uploaded_photo`. A
     client that sends no version gets the answers of version 1, without the members
     added since, and its sessions ask for no retakes.
 
@@ -5175,6 +5177,7 @@ components:
         expires_at: {type: string, format: date-time}
         submitted_at: {type: string, format: date-time}
         finished_at: {type: string, format: date-time}
+        cancelled_at: {type: string, format: date-time}
         evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
         chip: {$ref: "#/components/schemas/Chip"}
         chip_nonce:
@@ -6352,9 +6355,9 @@ components:
           type: array
           items: {$ref: "#/components/schemas/AuditSigningKey"}
     Log: {type: string, enum: [tenant, system]}
-    ApiVersion: {type: string, enum: ["2"], default: "2"}
+    ApiVersion: {type: string, enum: ["2", "3"], default: "3"}
     SessionKind: {type: string, enum: [identity]}
-    SessionFilter: {type: string, enum: [created, collecting, submitted, approved, rejected, review, failed, expired, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`"}
+    SessionFilter: {type: string, enum: [created, collecting, submitted, approved, rejected, review, failed, expired, cancelled, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`"}
     SessionOrder: {type: string, enum: [oldest, newest], default: oldest}
     Metadata:
       type: object
@@ -6363,7 +6366,7 @@ components:
       additionalProperties: {type: string, minLength: 1, maxLength: 256}
     WebhookCause: {type: string, enum: [not_allowed, name_unknown, certificate, timeout, connection, redirect, status]}
     SessionPriority: {type: string, enum: [interactive, batch], description: "Interactive sessions are processed first"}
-    SessionState: {type: string, enum: [created, collecting, submitted, processing, approved, rejected, review, failed, expired, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`"}
+    SessionState: {type: string, enum: [created, collecting, submitted, processing, approved, rejected, review, failed, expired, cancelled, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`"}
     DecisionOutcome: {type: string, enum: [approved, rejected, review]}
     ReasonClass: {type: string, enum: [retake, review, "no"], description: "What to do: take the picture again, have a person review it, or reject. Absent in decisions of earlier releases"}
     SignalStatus: {type: string, enum: [passed, failed, unavailable]}

@@ -25,6 +25,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	"gatehouse/appliance/api"
 )
 
 // Config specifies the node to call and the credentials to use.
@@ -40,17 +42,30 @@ type Config struct {
 	// Version1 requests the responses of API version 1, as release 0.2.0 returned them: without retakes,
 	// withheld reasons and fields that were added since.
 	Version1 bool
+	// Version3 requests the responses of API version 3, which has the state "cancelled" and the presence
+	// "photo". The default is version 2, so that a program meets no value that it was not written for.
+	Version3 bool
+}
+
+func (c Config) apiVersion() api.ApiVersion {
+	switch {
+	case c.Version1:
+		return ""
+	case c.Version3:
+		return api.ApiVersionN3
+	}
+	return api.ApiVersionN2
 }
 
 // Client calls one node, or the nodes of one cluster. It is safe for concurrent use.
 type Client struct {
-	servers  []*url.URL
-	current  atomic.Uint32 // selects the current server
-	key      string
-	noRetry  bool // sends each request once
-	version1 bool
-	http     *http.Client
-	long     *http.Client // has no response timeout
+	servers []*url.URL
+	current atomic.Uint32 // selects the current server
+	key     string
+	noRetry bool           // sends each request once
+	version api.ApiVersion // empty for version 1
+	http    *http.Client
+	long    *http.Client // has no response timeout
 }
 
 const (
@@ -112,12 +127,12 @@ func New(c Config) (*Client, error) {
 		}
 	}
 	return &Client{
-		servers:  servers,
-		key:      c.Key,
-		noRetry:  c.Once,
-		version1: c.Version1,
-		http:     caller(responseTimeout),
-		long:     caller(0),
+		servers: servers,
+		key:     c.Key,
+		noRetry: c.Once,
+		version: c.apiVersion(),
+		http:    caller(responseTimeout),
+		long:    caller(0),
 	}, nil
 }
 

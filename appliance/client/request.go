@@ -117,8 +117,8 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	for name, values := range r.header {
 		req.Header[name] = values
 	}
-	if !c.version1 { // version 1 is selected by omitting the header
-		req.Header.Set("Gatehouse-Version", string(api.ApiVersionN2))
+	if c.version != "" { // version 1 is selected by omitting the header
+		req.Header.Set("Gatehouse-Version", string(c.version))
 	}
 	if c.key != "" {
 		req.Header.Set("Authorization", "Bearer "+c.key)

@@ -26,8 +26,8 @@ func TestAPIVersion1(t *testing.T) {
 		{"picture_cut_off", "1", "", 0, `"failure": "picture_cut_off:selfie"`},
 		{"rejected", "", "", 0, `"withheld"`},
 		{"rejected", "1", "", 0, `"face.match"`},
-		{"approved", "3", "", 2, "GATEHOUSE_API_VERSION must be 1 or 2"},
-		{"approved", "", "v1", 2, "--api-version must be 1 or 2"},
+		{"approved", "4", "", 2, "GATEHOUSE_API_VERSION must be 1, 2 or 3"},
+		{"approved", "", "v1", 2, "--api-version must be 1, 2 or 3"},
 	} {
 		t.Setenv("GATEHOUSE_API_VERSION", c.variable)
 		o := s.as(t, "app", slices.Concat([]string{"session", "verify", "--document", specimen("approved"), "--selfie", specimen(c.selfie),

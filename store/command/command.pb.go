@@ -7373,17 +7373,18 @@ type Session struct {
 	Outcome           string                 `protobuf:"bytes,16,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	Reasons           []string               `protobuf:"bytes,17,rep,name=reasons,proto3" json:"reasons,omitempty"`
 	Failure           string                 `protobuf:"bytes,18,opt,name=failure,proto3" json:"failure,omitempty"`
-	Revision          uint64                 `protobuf:"varint,19,opt,name=revision,proto3" json:"revision,omitempty"`                         // the entry that changed it last
-	Deaths            uint32                 `protobuf:"varint,20,opt,name=deaths,proto3" json:"deaths,omitempty"`                             // workers that died over it
-	Ambiguous         bool                   `protobuf:"varint,26,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                       // two persons on file have its reference
-	Metadata          []byte                 `protobuf:"bytes,27,opt,name=metadata,proto3" json:"metadata,omitempty"`                          // the bank's own, sealed
-	Pairs             [][]byte               `protobuf:"bytes,28,rep,name=pairs,proto3" json:"pairs,omitempty"`                                // blind indexes by which its pairs are found
-	Expected          []byte                 `protobuf:"bytes,29,opt,name=expected,proto3" json:"expected,omitempty"`                          // whom the document should name, sealed
-	BackMissing       string                 `protobuf:"bytes,30,opt,name=back_missing,json=backMissing,proto3" json:"back_missing,omitempty"` // why document_back is asked for, while it has no picture
-	TtlNs             int64                  `protobuf:"varint,21,opt,name=ttl_ns,json=ttlNs,proto3" json:"ttl_ns,omitempty"`                  // how long evidence may be collected: at first, and after each RETURN
-	Retakes           bool                   `protobuf:"varint,22,opt,name=retakes,proto3" json:"retakes,omitempty"`                           // a picture that cannot be judged decides nothing: another one is asked for
-	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                              // of its creator at that time; set by the state
-	Assurance         string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`                       // as in its last Complete
+	Revision          uint64                 `protobuf:"varint,19,opt,name=revision,proto3" json:"revision,omitempty"`                           // the entry that changed it last
+	Deaths            uint32                 `protobuf:"varint,20,opt,name=deaths,proto3" json:"deaths,omitempty"`                               // workers that died over it
+	Ambiguous         bool                   `protobuf:"varint,26,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                         // two persons on file have its reference
+	Metadata          []byte                 `protobuf:"bytes,27,opt,name=metadata,proto3" json:"metadata,omitempty"`                            // the bank's own, sealed
+	Pairs             [][]byte               `protobuf:"bytes,28,rep,name=pairs,proto3" json:"pairs,omitempty"`                                  // blind indexes by which its pairs are found
+	CancelledNs       int64                  `protobuf:"varint,135,opt,name=cancelled_ns,json=cancelledNs,proto3" json:"cancelled_ns,omitempty"` // of an expired session that was cancelled
+	Expected          []byte                 `protobuf:"bytes,29,opt,name=expected,proto3" json:"expected,omitempty"`                            // whom the document should name, sealed
+	BackMissing       string                 `protobuf:"bytes,30,opt,name=back_missing,json=backMissing,proto3" json:"back_missing,omitempty"`   // why document_back is asked for, while it has no picture
+	TtlNs             int64                  `protobuf:"varint,21,opt,name=ttl_ns,json=ttlNs,proto3" json:"ttl_ns,omitempty"`                    // how long evidence may be collected: at first, and after each RETURN
+	Retakes           bool                   `protobuf:"varint,22,opt,name=retakes,proto3" json:"retakes,omitempty"`                             // a picture that cannot be judged decides nothing: another one is asked for
+	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                // of its creator at that time; set by the state
+	Assurance         string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`                         // as in its last Complete
 	CloningExcluded   bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                                                // it has been counted as retaken
 	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"`                      // since when it has waited for its first decision by people; 0: it does not
@@ -7583,6 +7584,13 @@ func (x *Session) GetPairs() [][]byte {
 		return x.Pairs
 	}
 	return nil
+}
+
+func (x *Session) GetCancelledNs() int64 {
+	if x != nil {
+		return x.CancelledNs
+	}
+	return 0
 }
 
 func (x *Session) GetExpected() []byte {
@@ -14139,7 +14147,7 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\xa0\b\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\xc4\b\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -14168,7 +14176,8 @@ const file_command_proto_rawDesc = "" +
 	"\x06deaths\x18\x14 \x01(\rR\x06deaths\x12\x1c\n" +
 	"\tambiguous\x18\x1a \x01(\bR\tambiguous\x12\x1a\n" +
 	"\bmetadata\x18\x1b \x01(\fR\bmetadata\x12\x14\n" +
-	"\x05pairs\x18\x1c \x03(\fR\x05pairs\x12\x1a\n" +
+	"\x05pairs\x18\x1c \x03(\fR\x05pairs\x12\"\n" +
+	"\fcancelled_ns\x18\x87\x01 \x01(\x03R\vcancelledNs\x12\x1a\n" +
 	"\bexpected\x18\x1d \x01(\fR\bexpected\x12!\n" +
 	"\fback_missing\x18\x1e \x01(\tR\vbackMissing\x12\x15\n" +
 	"\x06ttl_ns\x18\x15 \x01(\x03R\x05ttlNs\x12\x18\n" +

@@ -129,7 +129,7 @@ func (g *generator) proceed(s *command.Session) {
 		g.upload(s, state.SlotChip)
 		return
 	}
-	for _, slot := range state.RequiredSlots() {
+	for _, slot := range state.RequiredSlots(state.KindIdentity) {
 		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
 			g.upload(s, slot)
 			return

@@ -226,7 +226,7 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if !isCollecting(s) {
 		return refuse(SessionClosed)
 	}
-	for _, slot := range RequiredSlots() {
+	for _, slot := range RequiredSlots(s.Kind) {
 		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
 			return refuse(EvidenceMissing)
 		}

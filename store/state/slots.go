@@ -85,8 +85,10 @@ func SlotsOfKind(kind SlotKind) []string {
 	return slotNames(func(s Slot) bool { return s.Kind == kind })
 }
 
-// RequiredSlots returns the slots that a session must fill before it is submitted.
-func RequiredSlots() []string { return slotNames(func(s Slot) bool { return s.Required }) }
+// RequiredSlots returns the slots that a session of a kind must fill before it is submitted.
+func RequiredSlots(kind string) []string {
+	return slotNames(func(s Slot) bool { return s.Required && AcceptsSlot(kind, s.Name) })
+}
 
 func slotNames(keep func(Slot) bool) (names []string) {
 	for _, s := range Slots() {

@@ -147,7 +147,7 @@ func (c *Cluster) CreateSession(subject, session string) *keys.Subject {
 // Submit fills the required slots of a session and submits it. The pictures have rows but no blobs.
 func (c *Cluster) Submit(session string) {
 	c.t.Helper()
-	for _, slot := range state.RequiredSlots() {
+	for _, slot := range state.RequiredSlots(state.KindIdentity) {
 		e := &command.Evidence{Id: "evd_" + session + slot, Slot: slot, Class: "image/jpeg", Blob: session + slot, Stored: 1, Size: 1}
 		c.Do(command.Type_ADD_EVIDENCE, Bank, &command.AddEvidence{Session: session, Evidence: e})
 	}

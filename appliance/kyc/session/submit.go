@@ -83,7 +83,7 @@ func (s *Service) CheckNotErased(ctx context.Context, c access.Caller, session s
 
 // explainMissing returns an error that names the evidence a session lacks.
 func explainMissing(row *command.Session, err error) error {
-	for _, slot := range state.RequiredSlots() {
+	for _, slot := range state.RequiredSlots(row.Kind) {
 		i := slices.IndexFunc(row.Evidence, func(e *command.Evidence) bool { return e.Slot == slot })
 		if i < 0 {
 			return problem.New(problem.EvidenceMissing, "the session has no %s", slot).WithField(slot)

@@ -75,7 +75,7 @@ func wantedSlots(s *session.Session) []string {
 	if !isCollecting(s) {
 		return nil
 	}
-	all := slices.DeleteFunc(state.RequiredSlots(), func(slot string) bool { return hasEvidence(s.Session, slot) })
+	all := slices.DeleteFunc(state.RequiredSlots(s.Kind), func(slot string) bool { return hasEvidence(s.Session, slot) })
 	for _, r := range session.Retakes(s.Session) {
 		all = append(all, r.Slot)
 	}

@@ -57,7 +57,7 @@ func newVerificationPage(u *upload) *ui.NewVerification {
 		Channel: u.value("consent.channel"), Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"),
 		Day: u.value("consent.given_at")}
 	for _, s := range evidenceSlots() {
-		p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(), s.slot)))
+		p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(state.KindIdentity), s.slot)))
 	}
 	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
 		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
@@ -84,7 +84,7 @@ func (v *requestContext) startFrom(u *upload) (string, error) {
 	if err := u.err(); err != nil { // the form was not read to its end
 		return "", err
 	}
-	r, files := v.sessionRequest(u), append(v.checkFiles(u, state.RequiredSlots()), v.checkChip(u)...)
+	r, files := v.sessionRequest(u), append(v.checkFiles(u, state.RequiredSlots(state.KindIdentity)), v.checkChip(u)...)
 	if err := u.err(); err != nil {
 		return "", err
 	}

@@ -15,22 +15,34 @@ import (
 )
 
 // responseOptions holds what shapes a response for its recipient: the language for customer texts, whether
-// the client uses the current API version, and whether it belongs to a test tenant.
+// the client uses API version 2 or later, whether it uses version 3, and whether it belongs to a test tenant.
 type responseOptions struct {
 	customer.Language
-	currentVersion, test bool
+	currentVersion, version3, test bool
 }
 
 func (s *Server) responseOptionsFor(r *http.Request) responseOptions {
 	test := callerFrom(r).Test != ""
 	if !UsesCurrentVersion(r) {
-		return responseOptions{s.texts.English(), false, test}
+		return responseOptions{s.texts.English(), false, false, test}
 	}
 	said := s.texts.Negotiate(strings.Join(r.Header.Values("Accept-Language"), ","))
 	if p, err := s.Policies.Active(callerFrom(r).Tenant); err == nil { // on error, use the built-in texts
 		said = said.WithOverrides(p.Settings.Branding.Texts[said.Tag])
 	}
-	return responseOptions{said, true, test}
+	return responseOptions{said, true, usesVersion3(r), test}
+}
+
+// presence returns a presence as the client's version names it. Stored results have either name for a photo.
+func (o responseOptions) presence(stored string) string {
+	const photo, photoBeforeVersion3 = "photo", "uploaded_photo"
+	switch {
+	case stored != photo && stored != photoBeforeVersion3:
+		return stored
+	case o.version3:
+		return photo
+	}
+	return photoBeforeVersion3
 }
 
 // sessionResponse converts a session to its API form.
@@ -43,6 +55,12 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	}
 	if x.Batch {
 		out.Priority = api.SessionPriorityBatch
+	}
+	if said.currentVersion {
+		out.CancelledAt = optionalTime(x.CancelledNs)
+	}
+	if said.version3 {
+		out.State = api.SessionState(state.ShownState(x.Session))
 	}
 	if x.Processing {
 		out.State = api.SessionStateProcessing
@@ -139,7 +157,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 		out.Evidence = &d.Evidence
 	}
 	out.Settings, out.NotScreened = ptrOrNil(d.Settings), ptrOrNil(d.NotScreened())
-	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
+	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: said.presence(d.Assurance.Presence)}
 	if len(d.Assurance.Waived) > 0 {
 		out.Assurance.Waived = &d.Assurance.Waived
 	}

@@ -175,7 +175,7 @@ func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repe
 	if err := parts.drain(); err != nil {
 		return wrapFormError(err)
 	}
-	for _, slot := range state.RequiredSlots() {
+	for _, slot := range state.RequiredSlots(state.KindIdentity) {
 		if !parts.seen[slot] {
 			return problem.New(problem.EvidenceMissing, "the part %s is missing", slot).WithField(slot)
 		}

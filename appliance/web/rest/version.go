@@ -11,15 +11,20 @@ import (
 // versionHeader is the header in which a client states the API version that it was written for.
 const versionHeader = "Gatehouse-Version"
 
-// UsesCurrentVersion reports whether the client knows the current API description. A client that names no
+// UsesCurrentVersion reports whether the client knows version 2 or a later one. A client that names no
 // version gets that of the first release.
 func UsesCurrentVersion(r *http.Request) bool { return len(r.Header.Values(versionHeader)) > 0 }
 
+// usesVersion3 reports whether the client knows the values that version 3 has added.
+func usesVersion3(r *http.Request) bool {
+	return r.Header.Get(versionHeader) == string(api.ApiVersionN3)
+}
+
 func checkVersion(r *http.Request) error {
 	for _, v := range r.Header.Values(versionHeader) {
-		if v != string(api.ApiVersionN2) {
-			return problem.New(problem.BadValue, "unknown version %.20q; this node knows %s", v, api.ApiVersionN2).WithField(versionHeader).
-				WithAdvice("send " + versionHeader + ": " + string(api.ApiVersionN2) + ", or leave the header out for the answers of version 1")
+		if !api.ApiVersion(v).Valid() {
+			return problem.New(problem.BadValue, "unknown version %.20q; this node knows 2 and 3", v).WithField(versionHeader).
+				WithAdvice("send " + versionHeader + ": " + string(api.ApiVersionN3) + ", or leave the header out for the answers of version 1")
 		}
 	}
 	return nil

@@ -188,7 +188,7 @@ func (d *decider) runSession(ctx context.Context) error {
 		Subject: &command.Subject{Id: person, Tenant: caller.Tenant, Key: wrapped, CreatedNs: now.UnixNano()},
 	}, about(caller, audit.SessionCreate, nil),
 		about(caller, audit.ConsentRecord, map[string]string{"channel": "branch", "given_at": now.UTC().Format(time.RFC3339), "text_version": "2026-03"}))
-	for _, slot := range state.RequiredSlots() {
+	for _, slot := range state.RequiredSlots(state.KindIdentity) {
 		name := t.Bytes(32)
 		if err == nil {
 			err = d.blobs.add(hex.EncodeToString(name))

@@ -30,7 +30,7 @@ const (
 // NodeFlags holds the flags of every command that calls a node.
 type NodeFlags struct {
 	Profile, Server, CA, KeyFile, apiVersion string
-	Version1                                 bool // set by ChooseVersion
+	Version1, Version3                       bool // set by ChooseVersion
 
 	clients []*client.Client // created by Client, Each and All
 }
@@ -41,7 +41,8 @@ func (n *NodeFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&n.CA, "ca", "", "trust this PEM `FILE` instead of the profile's CA")
 	fs.StringVar(&n.KeyFile, "key-file", "", "read the API key from this `FILE` (- is stdin) instead of the profile")
 	fs.StringVar(&n.apiVersion, "api-version", "",
-		"use this API `VERSION` (1 or 2). Version 1 keeps the session commands compatible with release 0.2.0 (default: $"+apiVersionVariable+", else 2)")
+		"use this API `VERSION` (1 to 3). Version 1 keeps the session commands compatible with release 0.2.0; "+
+			"version 3 tells cancelled from expired (default: $"+apiVersionVariable+", else 2)")
 }
 
 // ChooseVersion reads --api-version or its variable. Version 1 applies to the session commands
@@ -52,10 +53,11 @@ func (n *NodeFlags) ChooseVersion(command string) error {
 	if version == "" {
 		source, version = apiVersionVariable, os.Getenv(apiVersionVariable)
 	}
-	if version != "" && version != "1" && version != "2" {
-		return fmt.Errorf("%w: %s must be 1 or 2, not %q", ErrUsage, source, version)
+	if version != "" && version != "1" && version != "2" && version != "3" {
+		return fmt.Errorf("%w: %s must be 1, 2 or 3, not %q", ErrUsage, source, version)
 	}
 	n.Version1 = version == "1" && strings.HasPrefix(command, "session ")
+	n.Version3 = version == "3"
 	return nil
 }
 
@@ -122,7 +124,7 @@ func (n *NodeFlags) Client() (*client.Client, error) {
 		return nil, err
 	}
 	config := p.config()
-	config.Version1 = n.Version1
+	config.Version1, config.Version3 = n.Version1, n.Version3
 	node, err := client.New(config)
 	if err == nil {
 		n.clients = append(n.clients, node)

@@ -1,0 +1,49 @@
+package state
+
+import (
+	"cmp"
+
+	"gatehouse/store/command"
+)
+
+// Kinds of sessions that collect evidence. See also KindMonitoring.
+const (
+	KindIdentity         = "identity"         // a document and a selfie: the only kind that verifies a person
+	KindReauthentication = "reauthentication" // a selfie, compared with the face of an approved identity verification
+	KindDocument         = "document"         // a document alone, which says nothing about who presented it
+)
+
+// sinceKinds is the version from which there are re-authentications, document checks and cancelled sessions.
+const sinceKinds = 5
+
+// SupportsKinds reports whether every node knows all kinds of sessions, and can cancel one.
+func (v *View) SupportsKinds() bool { return v.Version() >= sinceKinds }
+
+// KindOf returns the kind of a session.
+func KindOf(s *command.Session) string { return cmp.Or(s.GetKind(), KindIdentity) }
+
+// NeedsDocument reports whether sessions of a kind check a document.
+func NeedsDocument(kind string) bool { return kind != KindReauthentication }
+
+// NeedsSelfie reports whether sessions of a kind look at the person, and so can have a challenge.
+func NeedsSelfie(kind string) bool { return kind != KindDocument }
+
+// AcceptsSlot reports whether sessions of a kind have a use for evidence in a slot.
+func AcceptsSlot(kind, slot string) bool {
+	if slot == SlotSelfie || LookupSlot(slot).Kind == FrameSlot {
+		return NeedsSelfie(kind)
+	}
+	return NeedsDocument(kind)
+}
+
+// Cancelled is how an expired session is shown if it was cancelled. It is never stored as a state, so that all
+// that applies to an expired session applies to a cancelled one.
+const Cancelled = "cancelled"
+
+// ShownState returns the state of a session for those who know Cancelled.
+func ShownState(s *command.Session) string {
+	if s.State == Expired && s.CancelledNs != 0 {
+		return Cancelled
+	}
+	return s.State
+}
