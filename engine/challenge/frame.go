@@ -1,0 +1,55 @@
+package challenge
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"image"
+	"image/jpeg"
+	"time"
+)
+
+// Frame is one camera picture of a step: upright and not mirrored.
+type Frame struct {
+	JPEG []byte
+	// At is the time since the step was shown, by the device's clock.
+	At time.Duration
+}
+
+// Limits of a step's frames. They bound the cost of Measure.
+const (
+	MinFrames, MaxFrames = 6, 20
+	MaxFrameBytes        = 512 << 10
+	// MinSide and MaxSide limit both sides, in pixels. A long side of 640 is best: more only costs time.
+	MinSide, MaxSide = 240, 1280
+)
+
+// ErrFrames marks frames that cannot be measured. Its details describe only the files, and may be shown to the sender.
+var ErrFrames = errors.New("the frames cannot be used")
+
+// checkFrames checks the number of frames and their headers, before any is decoded.
+func checkFrames(frames []Frame) error {
+	if len(frames) < MinFrames || len(frames) > MaxFrames {
+		return fmt.Errorf("%w: got %d frames; send %d to %d for each step", ErrFrames, len(frames), MinFrames, MaxFrames)
+	}
+	var first image.Config
+	for i, f := range frames {
+		if len(f.JPEG) > MaxFrameBytes {
+			return fmt.Errorf("%w: frame %d has %d bytes; send at most %d", ErrFrames, i+1, len(f.JPEG), MaxFrameBytes)
+		}
+		c, err := jpeg.DecodeConfig(bytes.NewReader(f.JPEG))
+		if i == 0 {
+			first = c
+		}
+		switch {
+		case err != nil:
+			return fmt.Errorf("%w: frame %d is not a JPEG picture", ErrFrames, i+1)
+		case min(c.Width, c.Height) < MinSide || max(c.Width, c.Height) > MaxSide:
+			return fmt.Errorf("%w: frame %d has %d×%d pixels; each side must have %d to %d", ErrFrames, i+1, c.Width, c.Height, MinSide, MaxSide)
+		case c.Width != first.Width || c.Height != first.Height:
+			return fmt.Errorf("%w: frame %d has %d×%d pixels, but the first has %d×%d; do not rotate the device during a step",
+				ErrFrames, i+1, c.Width, c.Height, first.Width, first.Height)
+		}
+	}
+	return nil
+}
