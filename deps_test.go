@@ -45,12 +45,12 @@ var mayImport = map[string][]string{
 	"cmd/assets":    {"engine"},             // writes the packs that the engine reads
 	"cmd/release":   {"", "installer"},      // builds the release bundles
 	"cmd/generate":  {"appliance", "store"}, // generates code and pages from the specifications
-	"cmd/eval":      {"", "appliance", "engine", "engine/specimen/forgery", "cluster", "store", "ui/chromium"},
+	"cmd/eval":      {"", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "cluster", "store", "ui/chromium"},
 	"cmd/chaos":     {"appliance", "installer", "store/disk/killpoint", "store/earlier"}, // kills the real binary
 }
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
-var testOnly = []string{"engine/enginetest", "engine/specimen/forgery", "appliance/appliancetest", "store/earlier",
+var testOnly = []string{"engine/enginetest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest", "store/earlier",
 	"store/backup/s3test", "store/testport", "store/testwait", "appliance/kyc/kyctest"}
 
 type listedPackage struct {
