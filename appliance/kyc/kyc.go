@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/kyc/analysis"
 	"gatehouse/appliance/kyc/approval"
 	"gatehouse/appliance/kyc/batch"
+	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/cost"
 	"gatehouse/appliance/kyc/faces"
@@ -51,6 +52,8 @@ type Config struct {
 	Nodes      Nodes
 	Metrics    pipeline.Metrics
 	Attempts   pipeline.AttemptLimits
+	// CaptureURL is the address at which customers reach this cluster, without /capture. It may be empty.
+	CaptureURL string
 	// PackStatuses returns the packs that each member has loaded.
 	PackStatuses func() []modelset.NodeStatus
 	// Fatal stops the node after a failed fsync.
@@ -60,6 +63,7 @@ type Config struct {
 // Services holds the use cases that the API and the console offer.
 type Services struct {
 	Sessions   *session.Service
+	Capture    *capture.Service
 	Subjects   *subject.Service
 	Faces      *faces.Service
 	Analysis   *analysis.Service
@@ -85,9 +89,11 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Connectors: c.Connectors, Trust: anchors})
 	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies, anchors)
 	recomputer := recompute.New(recompute.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
+	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
+		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics})
 	return Services{
-		Sessions: session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
-			Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics}),
+		Sessions:   sessions,
+		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
 		Subjects:   subject.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
 		Faces:      faces.New(c.Store, c.Galleries, c.Models, pictures),
 		Analysis:   pictures,

@@ -172,16 +172,21 @@ const (
 	SealUnseal       Action = "seal.unseal"
 	SealUnsealFailed Action = "seal.unseal.failed"
 
-	SessionCancel      Action = "session.cancel"
-	SessionCreate      Action = "session.create"
-	SessionEvidenceAdd Action = "session.evidence.add"
-	SessionExpire      Action = "session.expire"
-	SessionExport      Action = "session.export"
-	SessionFail        Action = "session.fail"
-	SessionReassign    Action = "session.reassign"
-	SessionRetry       Action = "session.retry"
-	SessionReturn      Action = "session.return"
-	SessionSubmit      Action = "session.submit"
+	SessionCancel        Action = "session.cancel"
+	SessionCreate        Action = "session.create"
+	SessionEvidenceAdd   Action = "session.evidence.add"
+	SessionExpire        Action = "session.expire"
+	SessionExport        Action = "session.export"
+	SessionFail          Action = "session.fail"
+	SessionReassign      Action = "session.reassign"
+	SessionRetry         Action = "session.retry"
+	SessionReturn        Action = "session.return"
+	SessionLinkIssue     Action = "session.link.issue"
+	SessionLinkRedeem    Action = "session.link.redeem"
+	SessionNoBack        Action = "session.no_back"
+	SessionStaffAsk      Action = "session.staff.ask"
+	SessionStaffWithdraw Action = "session.staff.withdraw"
+	SessionSubmit        Action = "session.submit"
 
 	SetupComplete Action = "setup.complete"
 	SetupDeny     Action = "setup.deny"
@@ -370,6 +375,11 @@ var actionDescriptions = []actionDescription{
 	{action: SessionReassign, text: "a verification that had not failed was reassigned to another node"},
 	{action: SessionRetry, text: "a verification was given to another worker"},
 	{action: SessionReturn, text: "a verification waits for better evidence"},
+	{action: SessionLinkIssue, text: "a capture link was issued", since: 5},
+	{action: SessionLinkRedeem, text: "a customer began to use a capture link", since: 5},
+	{action: SessionNoBack, text: "a customer said that the document has no back", since: 5},
+	{action: SessionStaffAsk, text: "a customer asked for staff", since: 5},
+	{action: SessionStaffWithdraw, text: "a customer went on without staff", since: 5},
 	{action: SessionSubmit, text: "a verification was submitted"},
 	{action: SetupComplete, text: "the first administrator was created"},
 	{action: SetupDeny, text: "a setup code was not accepted", category: CategorySignIn},

@@ -105,6 +105,10 @@ const (
 	Type_SET_BRANCH              Type = 153 // the label under which a client's sessions are counted
 	Type_SET_QUOTA               Type = 92  // how much a tenant may use
 	Type_SET_TARIFF              Type = 157 // the prices from which a tenant's costs are estimated
+	Type_ISSUE_LINK              Type = 182 // a new capture link replaces the one before
+	Type_REDEEM_LINK             Type = 183 // a browser takes the ticket
+	Type_CHANGE_TICKET           Type = 184 // the customer's consent and choices
+	Type_EXTEND_TICKET           Type = 185 // the customer is still there
 	Type_PROPOSE_TRUST           Type = 170 // a new version of a tenant's trust store awaits approval
 	Type_SETTLE_TRUST            Type = 171 // somebody else has approved it, or it is dropped
 	Type_IMPORT_PACK             Type = 100 // starts a model migration
@@ -195,6 +199,10 @@ var (
 		153: "SET_BRANCH",
 		92:  "SET_QUOTA",
 		157: "SET_TARIFF",
+		182: "ISSUE_LINK",
+		183: "REDEEM_LINK",
+		184: "CHANGE_TICKET",
+		185: "EXTEND_TICKET",
 		170: "PROPOSE_TRUST",
 		171: "SETTLE_TRUST",
 		100: "IMPORT_PACK",
@@ -282,6 +290,10 @@ var (
 		"SET_BRANCH":              153,
 		"SET_QUOTA":               92,
 		"SET_TARIFF":              157,
+		"ISSUE_LINK":              182,
+		"REDEEM_LINK":             183,
+		"CHANGE_TICKET":           184,
+		"EXTEND_TICKET":           185,
 		"PROPOSE_TRUST":           170,
 		"SETTLE_TRUST":            171,
 		"IMPORT_PACK":             100,
@@ -7353,6 +7365,348 @@ func (x *Consent) GetChannel() string {
 	return ""
 }
 
+// Ticket says which link and which browser may add a session's evidence. It holds no secret: links and tokens are
+// derived from their serial with the subject's key.
+type Ticket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Link          string                 `protobuf:"bytes,1,opt,name=link,proto3" json:"link,omitempty"` // serial of the newest link
+	LinkUntilNs   int64                  `protobuf:"varint,2,opt,name=link_until_ns,json=linkUntilNs,proto3" json:"link_until_ns,omitempty"`
+	Holder        string                 `protobuf:"bytes,3,opt,name=holder,proto3" json:"holder,omitempty"` // serial of the link that was redeemed last
+	HolderUntilNs int64                  `protobuf:"varint,4,opt,name=holder_until_ns,json=holderUntilNs,proto3" json:"holder_until_ns,omitempty"`
+	RedeemedNs    int64                  `protobuf:"varint,5,opt,name=redeemed_ns,json=redeemedNs,proto3" json:"redeemed_ns,omitempty"`
+	Claim         []byte                 `protobuf:"bytes,6,opt,name=claim,proto3" json:"claim,omitempty"`                                      // SHA-256 of the value with which the holder may repeat its request
+	NoBack        bool                   `protobuf:"varint,7,opt,name=no_back,json=noBack,proto3" json:"no_back,omitempty"`                     // the customer says that the document has no back
+	StaffAskedNs  int64                  `protobuf:"varint,8,opt,name=staff_asked_ns,json=staffAskedNs,proto3" json:"staff_asked_ns,omitempty"` // 0: the customer does not wait for staff
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Ticket) Reset() {
+	*x = Ticket{}
+	mi := &file_command_proto_msgTypes[104]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Ticket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Ticket) ProtoMessage() {}
+
+func (x *Ticket) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[104]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
+func (*Ticket) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{104}
+}
+
+func (x *Ticket) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+func (x *Ticket) GetLinkUntilNs() int64 {
+	if x != nil {
+		return x.LinkUntilNs
+	}
+	return 0
+}
+
+func (x *Ticket) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *Ticket) GetHolderUntilNs() int64 {
+	if x != nil {
+		return x.HolderUntilNs
+	}
+	return 0
+}
+
+func (x *Ticket) GetRedeemedNs() int64 {
+	if x != nil {
+		return x.RedeemedNs
+	}
+	return 0
+}
+
+func (x *Ticket) GetClaim() []byte {
+	if x != nil {
+		return x.Claim
+	}
+	return nil
+}
+
+func (x *Ticket) GetNoBack() bool {
+	if x != nil {
+		return x.NoBack
+	}
+	return false
+}
+
+func (x *Ticket) GetStaffAskedNs() int64 {
+	if x != nil {
+		return x.StaffAskedNs
+	}
+	return 0
+}
+
+type IssueLink struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Link          string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`
+	UntilNs       int64                  `protobuf:"varint,3,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *IssueLink) Reset() {
+	*x = IssueLink{}
+	mi := &file_command_proto_msgTypes[105]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *IssueLink) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*IssueLink) ProtoMessage() {}
+
+func (x *IssueLink) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[105]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
+func (*IssueLink) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{105}
+}
+
+func (x *IssueLink) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *IssueLink) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+func (x *IssueLink) GetUntilNs() int64 {
+	if x != nil {
+		return x.UntilNs
+	}
+	return 0
+}
+
+type RedeemLink struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Link          string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`
+	Claim         []byte                 `protobuf:"bytes,3,opt,name=claim,proto3" json:"claim,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RedeemLink) Reset() {
+	*x = RedeemLink{}
+	mi := &file_command_proto_msgTypes[106]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RedeemLink) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RedeemLink) ProtoMessage() {}
+
+func (x *RedeemLink) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[106]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
+func (*RedeemLink) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{106}
+}
+
+func (x *RedeemLink) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *RedeemLink) GetLink() string {
+	if x != nil {
+		return x.Link
+	}
+	return ""
+}
+
+func (x *RedeemLink) GetClaim() []byte {
+	if x != nil {
+		return x.Claim
+	}
+	return nil
+}
+
+type ChangeTicket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Consent       *Consent               `protobuf:"bytes,2,opt,name=consent,proto3" json:"consent,omitempty"`
+	NoBack        bool                   `protobuf:"varint,3,opt,name=no_back,json=noBack,proto3" json:"no_back,omitempty"`
+	AskStaff      bool                   `protobuf:"varint,4,opt,name=ask_staff,json=askStaff,proto3" json:"ask_staff,omitempty"`
+	Resume        bool                   `protobuf:"varint,5,opt,name=resume,proto3" json:"resume,omitempty"` // withdraws ask_staff
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeTicket) Reset() {
+	*x = ChangeTicket{}
+	mi := &file_command_proto_msgTypes[107]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeTicket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeTicket) ProtoMessage() {}
+
+func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[107]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
+func (*ChangeTicket) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{107}
+}
+
+func (x *ChangeTicket) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+func (x *ChangeTicket) GetConsent() *Consent {
+	if x != nil {
+		return x.Consent
+	}
+	return nil
+}
+
+func (x *ChangeTicket) GetNoBack() bool {
+	if x != nil {
+		return x.NoBack
+	}
+	return false
+}
+
+func (x *ChangeTicket) GetAskStaff() bool {
+	if x != nil {
+		return x.AskStaff
+	}
+	return false
+}
+
+func (x *ChangeTicket) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
+type ExtendTicket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExtendTicket) Reset() {
+	*x = ExtendTicket{}
+	mi := &file_command_proto_msgTypes[108]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExtendTicket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExtendTicket) ProtoMessage() {}
+
+func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[108]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
+func (*ExtendTicket) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{108}
+}
+
+func (x *ExtendTicket) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
 type Session struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Id                string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -7388,6 +7742,7 @@ type Session struct {
 	CloningExcluded   bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                                                // it has been counted as retaken
 	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"`                      // since when it has waited for its first decision by people; 0: it does not
+	Ticket            *Ticket                `protobuf:"bytes,125,opt,name=ticket,proto3" json:"ticket,omitempty"`                                                  // set for good once a capture link was issued
 	ChipNonce         []byte                 `protobuf:"bytes,110,opt,name=chip_nonce,json=chipNonce,proto3" json:"chip_nonce,omitempty"`                           // the challenge for active authentication
 	MonitoringEndedNs int64                  `protobuf:"varint,60,opt,name=monitoring_ended_ns,json=monitoringEndedNs,proto3" json:"monitoring_ended_ns,omitempty"` // of a monitoring record; 0: it goes on
 	CloneSuspected    bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"`           // a verification has found a wrong response of the chip; never cleared
@@ -7397,7 +7752,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7409,7 +7764,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7422,7 +7777,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Session) GetId() string {
@@ -7656,6 +8011,13 @@ func (x *Session) GetInReviewNs() int64 {
 	return 0
 }
 
+func (x *Session) GetTicket() *Ticket {
+	if x != nil {
+		return x.Ticket
+	}
+	return nil
+}
+
 func (x *Session) GetChipNonce() []byte {
 	if x != nil {
 		return x.ChipNonce
@@ -7697,7 +8059,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7709,7 +8071,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7722,7 +8084,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Evidence) GetId() string {
@@ -7821,7 +8183,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7833,7 +8195,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7846,7 +8208,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Result) GetSession() string {
@@ -7893,7 +8255,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7905,7 +8267,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7918,7 +8280,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Template) GetSession() string {
@@ -7990,7 +8352,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8002,7 +8364,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8015,7 +8377,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -8056,7 +8418,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8068,7 +8430,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8081,7 +8443,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -8119,7 +8481,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8131,7 +8493,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8144,7 +8506,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -8223,7 +8585,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8235,7 +8597,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8248,7 +8610,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -8292,7 +8654,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8304,7 +8666,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8317,7 +8679,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -8366,7 +8728,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8378,7 +8740,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8391,7 +8753,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Embedding) GetModel() string {
@@ -8424,7 +8786,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8436,7 +8798,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8449,7 +8811,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *ModelPack) GetName() string {
@@ -8512,7 +8874,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8524,7 +8886,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8537,7 +8899,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -8572,7 +8934,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8584,7 +8946,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8597,7 +8959,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -8671,7 +9033,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8683,7 +9045,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8696,7 +9058,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -8754,7 +9116,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8766,7 +9128,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8779,7 +9141,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -8830,7 +9192,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8842,7 +9204,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8855,7 +9217,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -8949,7 +9311,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8961,7 +9323,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8974,7 +9336,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -9022,7 +9384,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9034,7 +9396,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9047,7 +9409,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *TrialCount) GetName() string {
@@ -9079,7 +9441,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9091,7 +9453,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9104,7 +9466,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Trial) GetPair() string {
@@ -9164,7 +9526,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9176,7 +9538,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9189,7 +9551,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Enrolment) GetList() string {
@@ -9250,7 +9612,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9262,7 +9624,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9275,7 +9637,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Blocked) GetId() string {
@@ -9341,7 +9703,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9353,7 +9715,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9366,7 +9728,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -9428,7 +9790,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9440,7 +9802,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9453,7 +9815,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -9510,7 +9872,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9522,7 +9884,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9535,7 +9897,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -9574,7 +9936,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9586,7 +9948,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9599,7 +9961,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -9649,7 +10011,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9661,7 +10023,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9674,7 +10036,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -9704,7 +10066,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9716,7 +10078,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9729,7 +10091,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Invitation) GetId() string {
@@ -9780,7 +10142,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9792,7 +10154,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9805,7 +10167,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Member) GetId() string {
@@ -9906,7 +10268,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9918,7 +10280,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9931,7 +10293,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Webhook) GetId() string {
@@ -10020,7 +10382,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10032,7 +10394,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10045,7 +10407,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -10065,7 +10427,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10077,7 +10439,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10090,7 +10452,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -10130,7 +10492,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10142,7 +10504,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10155,7 +10517,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Notice) GetId() string {
@@ -10264,7 +10626,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10276,7 +10638,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10289,7 +10651,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -10348,7 +10710,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10360,7 +10722,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10373,7 +10735,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -10432,7 +10794,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10444,7 +10806,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10457,7 +10819,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Case) GetTenant() string {
@@ -10608,7 +10970,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10620,7 +10982,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10633,7 +10995,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Step) GetAction() string {
@@ -10731,7 +11093,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10743,7 +11105,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10756,7 +11118,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -10796,7 +11158,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10808,7 +11170,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10821,7 +11183,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *User) GetId() string {
@@ -10936,7 +11298,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10948,7 +11310,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10961,7 +11323,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Login) GetAuthn() string {
@@ -11020,7 +11382,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11032,7 +11394,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11045,7 +11407,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Provider) GetTenant() string {
@@ -11143,7 +11505,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11155,7 +11517,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11168,7 +11530,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Group) GetName() string {
@@ -11197,7 +11559,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11209,7 +11571,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11222,7 +11584,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -11262,7 +11624,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11274,7 +11636,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11287,7 +11649,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Backup) GetTarget() string {
@@ -11351,7 +11713,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11363,7 +11725,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11376,7 +11738,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -11402,7 +11764,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11414,7 +11776,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11427,7 +11789,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -11449,7 +11811,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11461,7 +11823,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11474,7 +11836,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -11511,7 +11873,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11523,7 +11885,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11536,7 +11898,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -11576,7 +11938,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11588,7 +11950,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11601,7 +11963,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -11662,7 +12024,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11674,7 +12036,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11687,7 +12049,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -11706,7 +12068,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11718,7 +12080,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11731,7 +12093,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -11757,7 +12119,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11769,7 +12131,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11782,7 +12144,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Hold) GetTenant() string {
@@ -11845,7 +12207,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11857,7 +12219,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11870,7 +12232,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -11917,7 +12279,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11929,7 +12291,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11942,7 +12304,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Policy) GetTenant() string {
@@ -12049,7 +12411,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12061,7 +12423,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12074,7 +12436,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Connector) GetName() string {
@@ -12116,7 +12478,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12128,7 +12490,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12141,7 +12503,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -12170,7 +12532,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12182,7 +12544,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12195,7 +12557,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -12237,7 +12599,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12249,7 +12611,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12262,7 +12624,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -12343,7 +12705,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12355,7 +12717,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12368,7 +12730,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -12427,7 +12789,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12439,7 +12801,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12452,7 +12814,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -12504,7 +12866,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12516,7 +12878,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12529,7 +12891,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Quota) GetTenant() string {
@@ -12580,7 +12942,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12592,7 +12954,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12605,7 +12967,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -12656,7 +13018,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12668,7 +13030,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12681,7 +13043,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *List) GetTenant() string {
@@ -12772,7 +13134,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12784,7 +13146,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12797,7 +13159,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -12825,7 +13187,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12837,7 +13199,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12850,7 +13212,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -12884,7 +13246,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12896,7 +13258,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12909,7 +13271,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -12986,7 +13348,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12998,7 +13360,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13011,7 +13373,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Raised) GetSession() string {
@@ -13087,7 +13449,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13099,7 +13461,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13112,7 +13474,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -13154,7 +13516,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13166,7 +13528,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13179,7 +13541,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ListVersion) GetId() string {
@@ -13355,7 +13717,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13367,7 +13729,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13380,7 +13742,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ListFile) GetName() string {
@@ -13430,7 +13792,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13442,7 +13804,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13455,7 +13817,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -14147,7 +14509,34 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\xc4\b\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\xf6\x01\n" +
+	"\x06Ticket\x12\x12\n" +
+	"\x04link\x18\x01 \x01(\tR\x04link\x12\"\n" +
+	"\rlink_until_ns\x18\x02 \x01(\x03R\vlinkUntilNs\x12\x16\n" +
+	"\x06holder\x18\x03 \x01(\tR\x06holder\x12&\n" +
+	"\x0fholder_until_ns\x18\x04 \x01(\x03R\rholderUntilNs\x12\x1f\n" +
+	"\vredeemed_ns\x18\x05 \x01(\x03R\n" +
+	"redeemedNs\x12\x14\n" +
+	"\x05claim\x18\x06 \x01(\fR\x05claim\x12\x17\n" +
+	"\ano_back\x18\a \x01(\bR\x06noBack\x12$\n" +
+	"\x0estaff_asked_ns\x18\b \x01(\x03R\fstaffAskedNs\"T\n" +
+	"\tIssueLink\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\x12\x19\n" +
+	"\buntil_ns\x18\x03 \x01(\x03R\auntilNs\"P\n" +
+	"\n" +
+	"RedeemLink\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
+	"\x04link\x18\x02 \x01(\tR\x04link\x12\x14\n" +
+	"\x05claim\x18\x03 \x01(\fR\x05claim\"\xac\x01\n" +
+	"\fChangeTicket\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\x124\n" +
+	"\aconsent\x18\x02 \x01(\v2\x1a.gatehouse.command.ConsentR\aconsent\x12\x17\n" +
+	"\ano_back\x18\x03 \x01(\bR\x06noBack\x12\x1b\n" +
+	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
+	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
+	"\fExtendTicket\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xf7\b\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -14187,7 +14576,8 @@ const file_command_proto_rawDesc = "" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12\x18\n" +
 	"\aretaken\x18X \x01(\bR\aretaken\x12 \n" +
 	"\fin_review_ns\x18Y \x01(\x03R\n" +
-	"inReviewNs\x12\x1d\n" +
+	"inReviewNs\x121\n" +
+	"\x06ticket\x18} \x01(\v2\x19.gatehouse.command.TicketR\x06ticket\x12\x1d\n" +
 	"\n" +
 	"chip_nonce\x18n \x01(\fR\tchipNonce\x12.\n" +
 	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\x12'\n" +
@@ -14725,7 +15115,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xa6\x19\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xc4\x1a\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -14822,7 +15212,13 @@ const file_command_proto_rawDesc = "" +
 	"SET_BRANCH\x10\x99\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetBranch\x12\x1f\n" +
 	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12\"\n" +
 	"\n" +
-	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12(\n" +
+	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12\"\n" +
+	"\n" +
+	"ISSUE_LINK\x10\xb6\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tIssueLink\x12$\n" +
+	"\vREDEEM_LINK\x10\xb7\x01\x1a\x12\x88\xb5\x18\x05\x92\xb5\x18\n" +
+	"RedeemLink\x12(\n" +
+	"\rCHANGE_TICKET\x10\xb8\x01\x1a\x14\x88\xb5\x18\x05\x92\xb5\x18\fChangeTicket\x12(\n" +
+	"\rEXTEND_TICKET\x10\xb9\x01\x1a\x14\x88\xb5\x18\x05\x92\xb5\x18\fExtendTicket\x12(\n" +
 	"\rPROPOSE_TRUST\x10\xaa\x01\x1a\x14\x88\xb5\x18\x05\x92\xb5\x18\fProposeTrust\x12&\n" +
 	"\fSETTLE_TRUST\x10\xab\x01\x1a\x13\x88\xb5\x18\x05\x92\xb5\x18\vSettleTrust\x12'\n" +
 	"\vIMPORT_PACK\x10d\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\n" +
@@ -14852,7 +15248,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 179)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 184)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -14959,162 +15355,167 @@ var file_command_proto_goTypes = []any{
 	(*Shards)(nil),                        // 102: gatehouse.command.Shards
 	(*Wiped)(nil),                         // 103: gatehouse.command.Wiped
 	(*Consent)(nil),                       // 104: gatehouse.command.Consent
-	(*Session)(nil),                       // 105: gatehouse.command.Session
-	(*Evidence)(nil),                      // 106: gatehouse.command.Evidence
-	(*Result)(nil),                        // 107: gatehouse.command.Result
-	(*Template)(nil),                      // 108: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 109: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 110: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 111: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 112: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 113: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 114: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 115: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 116: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 117: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 118: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 119: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 120: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 121: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 122: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 123: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 124: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 125: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 126: gatehouse.command.Replay
-	(*Head)(nil),                          // 127: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 128: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 129: gatehouse.command.Authority
-	(*Ring)(nil),                          // 130: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 131: gatehouse.command.Invitation
-	(*Member)(nil),                        // 132: gatehouse.command.Member
-	(*Webhook)(nil),                       // 133: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 134: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 135: gatehouse.command.Secret
-	(*Notice)(nil),                        // 136: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 137: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 138: gatehouse.command.Triage
-	(*Case)(nil),                          // 139: gatehouse.command.Case
-	(*Step)(nil),                          // 140: gatehouse.command.Step
-	(*Desk)(nil),                          // 141: gatehouse.command.Desk
-	(*User)(nil),                          // 142: gatehouse.command.User
-	(*Login)(nil),                         // 143: gatehouse.command.Login
-	(*Provider)(nil),                      // 144: gatehouse.command.Provider
-	(*Group)(nil),                         // 145: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 146: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 147: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 148: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 149: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 150: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 151: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 152: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 153: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 154: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 155: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 156: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 157: gatehouse.command.Policy
-	(*Connector)(nil),                     // 158: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 159: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 160: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 161: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 162: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 163: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 164: gatehouse.command.Quota
-	(*Usage)(nil),                         // 165: gatehouse.command.Usage
-	(*List)(nil),                          // 166: gatehouse.command.List
-	(*ListContent)(nil),                   // 167: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 168: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 169: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 170: gatehouse.command.Raised
-	(*Identity)(nil),                      // 171: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 172: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 173: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 174: gatehouse.command.Judgement
-	nil,                                   // 175: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 176: gatehouse.command.Event.FactsEntry
-	nil,                                   // 177: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 178: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 179: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 180: google.protobuf.EnumValueOptions
+	(*Ticket)(nil),                        // 105: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 106: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 107: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 108: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 109: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 110: gatehouse.command.Session
+	(*Evidence)(nil),                      // 111: gatehouse.command.Evidence
+	(*Result)(nil),                        // 112: gatehouse.command.Result
+	(*Template)(nil),                      // 113: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 114: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 115: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 116: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 117: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 118: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 119: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 120: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 121: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 122: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 123: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 124: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 125: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 126: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 127: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 128: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 129: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 130: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 131: gatehouse.command.Replay
+	(*Head)(nil),                          // 132: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 133: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 134: gatehouse.command.Authority
+	(*Ring)(nil),                          // 135: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 136: gatehouse.command.Invitation
+	(*Member)(nil),                        // 137: gatehouse.command.Member
+	(*Webhook)(nil),                       // 138: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 139: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 140: gatehouse.command.Secret
+	(*Notice)(nil),                        // 141: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 142: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 143: gatehouse.command.Triage
+	(*Case)(nil),                          // 144: gatehouse.command.Case
+	(*Step)(nil),                          // 145: gatehouse.command.Step
+	(*Desk)(nil),                          // 146: gatehouse.command.Desk
+	(*User)(nil),                          // 147: gatehouse.command.User
+	(*Login)(nil),                         // 148: gatehouse.command.Login
+	(*Provider)(nil),                      // 149: gatehouse.command.Provider
+	(*Group)(nil),                         // 150: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 151: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 152: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 153: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 154: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 155: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 156: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 157: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 158: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 159: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 160: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 161: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 162: gatehouse.command.Policy
+	(*Connector)(nil),                     // 163: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 164: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 165: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 166: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 167: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 168: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 169: gatehouse.command.Quota
+	(*Usage)(nil),                         // 170: gatehouse.command.Usage
+	(*List)(nil),                          // 171: gatehouse.command.List
+	(*ListContent)(nil),                   // 172: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 173: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 174: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 175: gatehouse.command.Raised
+	(*Identity)(nil),                      // 176: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 177: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 178: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 179: gatehouse.command.Judgement
+	nil,                                   // 180: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 181: gatehouse.command.Event.FactsEntry
+	nil,                                   // 182: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 183: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 184: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 185: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	175, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	176, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	115, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	180, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	181, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	120, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	97,  // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	98,  // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
 	97,  // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
 	98,  // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
 	98,  // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	105, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	110, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
 	100, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	106, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	177, // 15: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	107, // 16: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	108, // 17: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	138, // 18: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	111, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	182, // 15: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	112, // 16: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	113, // 17: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	143, // 18: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	19,  // 19: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	17,  // 20: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	75,  // 21: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	77,  // 22: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	178, // 23: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	183, // 23: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	19,  // 24: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	77,  // 25: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	19,  // 26: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	138, // 27: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	143, // 27: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	75,  // 28: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	179, // 29: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	184, // 29: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	32,  // 30: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	125, // 31: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	130, // 31: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	100, // 32: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	108, // 33: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	128, // 34: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	129, // 35: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	113, // 33: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	133, // 34: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	134, // 35: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	43,  // 36: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	130, // 37: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	131, // 38: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	132, // 39: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	133, // 40: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	135, // 37: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	136, // 38: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	137, // 39: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	138, // 40: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	55,  // 41: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	142, // 42: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	143, // 43: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	147, // 42: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	148, // 43: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	60,  // 44: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	144, // 45: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	157, // 46: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	164, // 47: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	149, // 45: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	162, // 46: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	169, // 47: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	68,  // 48: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	100, // 49: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 50: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	2,   // 51: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
 	70,  // 52: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	172, // 53: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	177, // 53: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	100, // 54: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	168, // 55: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	173, // 55: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 56: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	75,  // 57: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	174, // 58: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	170, // 59: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	170, // 60: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	138, // 61: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	179, // 58: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	175, // 59: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	175, // 60: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	143, // 61: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	81,  // 62: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	82,  // 63: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	81,  // 64: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	170, // 65: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	175, // 65: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	19,  // 66: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	138, // 67: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	143, // 67: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	86,  // 68: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	19,  // 69: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	138, // 70: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	143, // 70: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	100, // 71: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	170, // 72: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	175, // 72: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	101, // 73: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	90,  // 74: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	95,  // 75: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	126, // 76: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	159, // 77: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	131, // 76: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	164, // 77: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	70,  // 78: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	68,  // 79: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
 	68,  // 80: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
@@ -15123,74 +15524,76 @@ var file_command_proto_depIdxs = []int32{
 	99,  // 83: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
 	102, // 84: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
 	103, // 85: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	104, // 86: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	106, // 87: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	114, // 88: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	110, // 89: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	114, // 90: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	113, // 91: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	113, // 92: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	115, // 93: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	115, // 94: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 95: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	115, // 96: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	115, // 97: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	118, // 98: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	119, // 99: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	122, // 100: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	122, // 101: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	122, // 102: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 103: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	135, // 104: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	133, // 105: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	138, // 106: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 107: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	140, // 108: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	106, // 109: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	140, // 110: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 111: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	99,  // 112: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	145, // 113: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	147, // 114: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	148, // 115: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	150, // 116: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	150, // 117: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	150, // 118: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 119: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 120: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	155, // 121: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 122: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 123: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	134, // 124: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	158, // 125: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	135, // 126: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 127: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 128: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	163, // 129: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	162, // 130: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 131: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	172, // 132: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	172, // 133: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	172, // 134: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	169, // 135: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	168, // 136: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	163, // 137: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	167, // 138: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	138, // 139: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	173, // 140: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 141: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 142: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	168, // 143: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 144: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	163, // 145: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	180, // 146: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	180, // 147: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	180, // 148: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	149, // [149:149] is the sub-list for method output_type
-	149, // [149:149] is the sub-list for method input_type
-	149, // [149:149] is the sub-list for extension type_name
-	146, // [146:149] is the sub-list for extension extendee
-	0,   // [0:146] is the sub-list for field type_name
+	104, // 86: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	104, // 87: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	111, // 88: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	105, // 89: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	119, // 90: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	115, // 91: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	119, // 92: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	118, // 93: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	118, // 94: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	120, // 95: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	120, // 96: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 97: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	120, // 98: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	120, // 99: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	123, // 100: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	124, // 101: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	127, // 102: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	127, // 103: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	127, // 104: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 105: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	140, // 106: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	138, // 107: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	143, // 108: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 109: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	145, // 110: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	111, // 111: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	145, // 112: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 113: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	99,  // 114: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	150, // 115: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	152, // 116: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	153, // 117: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	155, // 118: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	155, // 119: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	155, // 120: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 121: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 122: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	160, // 123: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 124: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 125: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	139, // 126: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	163, // 127: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	140, // 128: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 129: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 130: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	168, // 131: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	167, // 132: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 133: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	177, // 134: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	177, // 135: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	177, // 136: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	174, // 137: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	173, // 138: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	168, // 139: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	172, // 140: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	143, // 141: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	178, // 142: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 143: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 144: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	173, // 145: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 146: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	168, // 147: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	185, // 148: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	185, // 149: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	185, // 150: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	151, // [151:151] is the sub-list for method output_type
+	151, // [151:151] is the sub-list for method input_type
+	151, // [151:151] is the sub-list for extension type_name
+	148, // [148:151] is the sub-list for extension extendee
+	0,   // [0:148] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -15205,7 +15608,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   179,
+			NumMessages:   184,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -107,6 +107,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"UndoList.loss":                5,
 	"UndoList.before":              5,
 	"Session.cancelled_ns":         5,
+	"Session.ticket":               5,
 	"Session.expected":             5,
 	"Session.chip_nonce":           5,
 	"Session.back_missing":         5,

@@ -102,6 +102,14 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.rotateClientKey(p)
 	case *command.CreateSession:
 		return a.createSession(p)
+	case *command.IssueLink:
+		return a.issueLink(p)
+	case *command.RedeemLink:
+		return a.redeemLink(p)
+	case *command.ChangeTicket:
+		return a.changeTicket(p)
+	case *command.ExtendTicket:
+		return a.extendTicket(p)
 	case *command.AddEvidence:
 		return a.addEvidence(p)
 	case *command.Submit:

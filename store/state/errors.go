@@ -35,6 +35,8 @@ const (
 	LastAdministrator  Refusal = "last_administrator"
 	SessionClosed      Refusal = "session_closed" // the session's state does not allow the command
 	SessionExpired     Refusal = "session_expired"
+	TicketInvalid      Refusal = "ticket_invalid" // the link or the token is used, replaced or expired
+	NoConsent          Refusal = "no_consent"     // the customer has not consented yet
 	TriesUsedUp        Refusal = "tries_used_up"
 	EvidenceMissing    Refusal = "evidence_missing"
 	StaleAttempt       Refusal = "stale_attempt"

@@ -74,6 +74,11 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	if !a.isVersionActive(sinceChip) { // earlier releases drop it
 		s.ChipNonce = nil
 	}
+	if link := p.Session.GetTicket(); link != nil && a.isVersionActive(sinceTickets) {
+		if err := setLink(s, link.Link, link.LinkUntilNs); err != nil {
+			return err
+		}
+	}
 	s.Subject, s.State = u.Id, Created
 	for _, e := range a.Events {
 		e.Subject = u.Id
@@ -112,6 +117,9 @@ func (a *applier) loadSession(id string) (*command.Session, error) {
 	if isCollecting(s) && a.ProposedAtNs >= s.ExpiresNs || s.State == Expired {
 		return nil, refuse(SessionExpired)
 	}
+	if a.Actor.GetType() == ActorCustomer && a.Type != command.Type_REDEEM_LINK && !a.isHolder(s) {
+		return nil, refuse(TicketInvalid)
+	}
 	a.answer.Id = s.Id
 	return s, nil
 }
@@ -142,6 +150,8 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 		return refuse(KeyReused)
 	case !isCollecting(s):
 		return refuse(SessionClosed)
+	case AwaitsConsent(s):
+		return refuse(NoConsent)
 	}
 	n := uint32(1)
 	if i >= 0 {
@@ -225,6 +235,9 @@ func (a *applier) submitSession(p *command.Submit) error {
 	}
 	if !isCollecting(s) {
 		return refuse(SessionClosed)
+	}
+	if AwaitsStaff(s) {
+		waiveRetakes(s)
 	}
 	for _, slot := range RequiredSlots(s.Kind) {
 		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {

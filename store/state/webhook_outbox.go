@@ -18,16 +18,17 @@ const MaxWebhookEvents = 10_000
 
 // Webhook event types.
 const (
-	EventDecided  = "session.decided" // sent after the rules decide, and again after a review
-	EventReturned = "session.returned"
-	EventFailed   = "session.failed"
-	EventExpired  = "session.expired"
-	EventErased   = "session.erased"
+	EventDecided    = "session.decided" // sent after the rules decide, and again after a review
+	EventReturned   = "session.returned"
+	EventFailed     = "session.failed"
+	EventExpired    = "session.expired"
+	EventStaffAsked = "session.staff_asked" // the customer has stopped on the capture page
+	EventErased     = "session.erased"
 )
 
 // WebhookEventTypes returns all webhook event types.
 func WebhookEventTypes() []string {
-	return []string{EventDecided, EventReturned, EventFailed, EventExpired, EventErased}
+	return []string{EventDecided, EventReturned, EventFailed, EventExpired, EventErased, EventStaffAsked}
 }
 
 // webhookEventType returns the webhook event type for a session's state, or "" if that state sends no event.
@@ -60,8 +61,12 @@ func (a *applier) saveAndNotify(s *command.Session) error {
 
 // notifyWebhooks queues an event with the session's state for each subscribed webhook. It runs in the same
 // entry as the change, so that neither exists without the other.
-func (a *applier) notifyWebhooks(s *command.Session) (err error) {
-	what := webhookEventType(s)
+func (a *applier) notifyWebhooks(s *command.Session) error {
+	return a.notifyWebhooksOf(s, webhookEventType(s))
+}
+
+// notifyWebhooksOf queues an event of the given type, if there is one.
+func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) {
 	if what == "" || !a.isVersionActive(sinceWebhooks) {
 		return nil
 	}

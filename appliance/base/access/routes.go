@@ -65,6 +65,7 @@ const (
 	ByKey         = "key"
 	ByCertificate = "certificate"
 	ByCode        = "code"
+	ByTicket      = "ticket" // a customer on the capture page
 	ByNothing     = "none"
 	// Methods for console users.
 	ByAuthenticator = "password+totp"

@@ -40,6 +40,7 @@ const (
 	Exists          Kind = "exists"
 	SessionClosed   Kind = "session-closed"
 	SessionExpired  Kind = "session-expired"
+	TicketInvalid   Kind = "ticket-invalid"
 	EvidenceMissing Kind = "evidence-missing"
 	TriesUsedUp     Kind = "tries-used-up"
 	SubjectErased   Kind = "subject-erased"
@@ -106,6 +107,7 @@ var kinds = map[Kind]struct {
 	Exists:          {409, "It already exists", "use the existing one"},
 	SessionClosed:   {409, "The session no longer accepts this", "read the session: its state says what it waits for"},
 	SessionExpired:  {409, "The session has expired", "start a new session"},
+	TicketInvalid:   {401, "The capture link or its token is not valid", "ask the bank for a new link"},
 	EvidenceMissing: {409, "Evidence is missing", "upload the missing evidence and submit again"},
 	TriesUsedUp:     {409, "No attempts are left for this evidence", "start a new session"},
 	SubjectErased:   {410, "The person was erased", "the data cannot be recovered; only the audit log and any blocklist entry remain"},

@@ -124,6 +124,8 @@ func (p *Proposer) actor(c access.Caller) *command.Actor {
 	switch {
 	case strings.HasPrefix(c.Client, string(id.User)+"_"):
 		return &command.Actor{Type: "user", Id: c.Client, Authn: c.Authn}
+	case c.Authn == access.ByTicket:
+		return &command.Actor{Type: state.ActorCustomer, Id: c.Client, Authn: c.Authn}
 	case c.Client != "":
 		return &command.Actor{Type: "client", Id: c.Client, Authn: c.Authn}
 	case c.Authn == access.ByCode:
@@ -153,6 +155,11 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.SessionClosed, "the session's current state does not allow this")
 	case state.SessionExpired:
 		return problem.New(problem.SessionExpired, "the session was not submitted in time")
+	case state.TicketInvalid:
+		return problem.New(problem.TicketInvalid, "the link is no longer valid on this device")
+	case state.NoConsent:
+		return problem.New(problem.EvidenceMissing, "the customer has not consented yet").WithField("consent").
+			WithAdvice("let the customer consent on the capture page, or record the consent: POST /v1/sessions/{session}/consent")
 	case state.TriesUsedUp:
 		return problem.New(problem.TriesUsedUp, "the slot has no attempts left")
 	case state.EvidenceMissing:

@@ -85,6 +85,7 @@ type Settings struct {
 		RefuseSameCreator bool `json:"refuse_same_creator"`
 	} `json:"four_eyes"`
 	Branding Branding `json:"branding"`
+	Capture  Capture  `json:"capture"`
 }
 
 // Webhook is a URL that receives session events. Its secret never appears in a document.

@@ -27,8 +27,9 @@ type Request struct {
 	Batch     bool
 	Metadata  map[string]string // defined by the bank
 	Expected  measurement.ExpectedIdentity
-	Consent   *command.Consent
-	Retakes   bool // the client can handle retake requests
+	Consent   *command.Consent // may be nil if there is a ticket
+	Ticket    *command.Ticket  // the first capture link; see package capture
+	Retakes   bool             // the client can handle retake requests
 }
 
 // Create creates a session. A repeated request returns the session as it was created.
@@ -42,7 +43,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 			return nil, err
 		}
 	}
-	now, err := s.clusterTime()
+	now, err := s.ClusterTime()
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +98,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	row := &command.Session{
 		Id: id.New(id.Session, now, s.store.Rand), Tenant: c.Tenant, Kind: r.Kind, Batch: r.Batch, Consent: r.Consent,
 		CreatedBy: c.Client, CreatedNs: now.UnixNano(), ExpiresNs: now.Add(TTL).UnixNano(), TtlNs: int64(TTL),
-		Retakes: r.Retakes, Ambiguous: len(known) > 1,
+		Retakes: r.Retakes, Ticket: r.Ticket, Ambiguous: len(known) > 1,
 	}
 	if row.ChipNonce, err = s.newNonce(); err != nil {
 		return nil, err
@@ -110,11 +111,14 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 			return nil, err
 		}
 	}
-	begun := proposal.Event(c, audit.SessionCreate, "session", row.Id)
-	consent := proposal.Event(c, audit.ConsentRecord, "session", row.Id)
-	consent.Facts = map[string]string{"text_version": r.Consent.TextVersion, "channel": r.Consent.Channel,
-		"given_at": time.Unix(0, r.Consent.GivenAtNs).UTC().Format(time.RFC3339)}
-	a, err := s.store.Propose(ctx, c, command.Type_CREATE_SESSION, &command.CreateSession{Session: row, Subject: u}, idem, begun, consent)
+	events := []*command.Event{proposal.Event(c, audit.SessionCreate, "session", row.Id)}
+	if r.Consent != nil {
+		events = append(events, ConsentEvent(c, row.Id, r.Consent))
+	}
+	if r.Ticket != nil {
+		events = append(events, LinkEvent(c, row.Id, r.Ticket.Link, r.Ticket.LinkUntilNs))
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_CREATE_SESSION, &command.CreateSession{Session: row, Subject: u}, idem, events...)
 	if records.ShouldRetry(ctx, err) {
 		return s.Create(ctx, c, r, idem)
 	}
@@ -128,9 +132,24 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	return made, err
 }
 
-// clusterTime returns the later of this node's time and the cluster's, so that a node with a slow clock does
+// ConsentEvent returns the audit event that records a consent.
+func ConsentEvent(c access.Caller, session string, consent *command.Consent) *command.Event {
+	e := proposal.Event(c, audit.ConsentRecord, "session", session)
+	e.Facts = map[string]string{"text_version": consent.TextVersion, "channel": consent.Channel, "given_at": formatTime(time.Unix(0, consent.GivenAtNs))}
+	return e
+}
+
+// LinkEvent returns the audit event that records a capture link. The serial is no secret; it names the customer as
+// the actor of later events.
+func LinkEvent(c access.Caller, session, serial string, untilNs int64) *command.Event {
+	e := proposal.Event(c, audit.SessionLinkIssue, "session", session)
+	e.Facts = map[string]string{"link": serial, "expires_at": formatTime(time.Unix(0, untilNs))}
+	return e
+}
+
+// ClusterTime returns the later of this node's time and the cluster's, so that a node with a slow clock does
 // not create expired sessions.
-func (s *Service) clusterTime() (now time.Time, err error) {
+func (s *Service) ClusterTime() (now time.Time, err error) {
 	err = s.store.State.View(func(v *state.View) error { now = time.Unix(0, v.Time()); return nil })
 	if own := s.store.Now(); own.After(now) {
 		now = own

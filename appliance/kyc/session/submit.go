@@ -35,11 +35,12 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 	if row.State == state.Erased {
 		return problem.New(problem.SubjectErased, "the person was erased")
 	}
-	if row.State == state.Collecting && row.BackMissing != "" {
+	asItIs := state.AwaitsStaff(row) // staff may leave unusable pictures to a reviewer
+	if row.State == state.Collecting && row.BackMissing != "" && !asItIs {
 		return problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).WithAdvice("upload it as " +
 			state.SlotBack + " and submit again")
 	}
-	if again := Retakes(row); row.Retakes && len(again) > 0 {
+	if again := Retakes(row); row.Retakes && len(again) > 0 && !asItIs {
 		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).WithField(again[0].Slot)
 	}
 	batch := pipeline.IsLowPriority(c.Test, row.Batch)

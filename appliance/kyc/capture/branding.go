@@ -1,0 +1,101 @@
+package capture
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/ruleset/customer"
+)
+
+// Branding is what a tenant's pages show, in one language. Whatever the tenant has not set is empty, except the consent.
+type Branding struct {
+	Language  string // en, de, fr, es or ar
+	Name      string
+	Colour    string // #rrggbb, on which white text is readable
+	Logo      []byte // PNG
+	Help      string // how to reach staff; one line of plain text
+	ReturnURL string
+	Consent   Consent
+	texts     customer.Language
+}
+
+// Consent is the text that the customer is asked to agree to.
+type Consent struct {
+	Language string // differs from the page's if the tenant has no text in that
+	Version  string
+	Text     string // plain text; line breaks separate paragraphs
+}
+
+func (c Consent) hash() string {
+	sum := sha256.Sum256([]byte(c.Text))
+	return hex.EncodeToString(sum[:])
+}
+
+// Branding returns a tenant's branding in the language that fits a tag or an Accept-Language header. Without a tenant,
+// it returns the defaults.
+func (s *Service) Branding(tenant, language string) (*Branding, error) {
+	settings := &policy.Settings{}
+	if tenant != "" {
+		var err error
+		if settings, err = s.policies.Settings(tenant); err != nil {
+			return nil, err
+		}
+	}
+	all, err := s.texts()
+	if err != nil {
+		return nil, err
+	}
+	in, page := all.Negotiate(language), settings.Capture
+	logo, err := base64.StdEncoding.DecodeString(page.Logo)
+	if err != nil {
+		return nil, fmt.Errorf("reading the tenant's logo: %w", err)
+	}
+	return &Branding{Language: in.Tag, Name: settings.Branding.Name, Colour: settings.Branding.Colour, Logo: logo, Help: page.Help,
+		ReturnURL: page.ReturnURL, Consent: consentIn(page.Consent, in.Tag), texts: in.WithOverrides(settings.Branding.Texts[in.Tag])}, nil
+}
+
+// retakeText returns the advice for a retake. The code stays hidden, because it may name a check.
+func (b *Branding) retakeText(code string) string { return b.texts.Text(code, string(ruleset.Retake)) }
+
+// consentIn selects a consent text. A tenant that has its own never gets the built-in one, whose terms it has not chosen.
+func consentIn(own map[string]policy.ConsentText, language string) Consent {
+	if len(own) == 0 {
+		return Consent{language, builtInVersion, builtInConsent(language)}
+	}
+	if _, ok := own[language]; !ok {
+		language = slices.Min(slices.Collect(maps.Keys(own)))
+		if _, ok := own["en"]; ok {
+			language = "en"
+		}
+	}
+	return Consent{language, own[language].Version, own[language].Text}
+}
+
+// builtInVersion must change whenever a text of builtInConsent does.
+const builtInVersion = "built-in-1"
+
+func builtInConsent(language string) string {
+	const english = "I agree that the pictures of my identity document and of my face are processed, also biometrically, to verify my identity " +
+		"and to prevent fraud.\nThey are kept as long as the law requires. I can withdraw my consent at any time, or ask staff for another way."
+	return cmp.Or(map[string]string{
+		"de": "Ich willige ein, dass die Bilder meines Ausweises und meines Gesichts, auch biometrisch, verarbeitet werden, um meine Identität " +
+			"zu prüfen und Betrug zu verhindern.\nSie werden so lange aufbewahrt, wie das Gesetz es verlangt. " +
+			"Ich kann meine Einwilligung jederzeit widerrufen oder das Personal nach einem anderen Weg fragen.",
+		"fr": "J’accepte que les images de ma pièce d’identité et de mon visage soient traitées, y compris de façon biométrique, " +
+			"pour vérifier mon identité et prévenir la fraude.\nElles sont conservées aussi longtemps que la loi l’exige. " +
+			"Je peux retirer mon consentement à tout moment ou demander une autre solution au personnel.",
+		"es": "Acepto que las imágenes de mi documento de identidad y de mi rostro se traten, también de forma biométrica, " +
+			"para verificar mi identidad y prevenir el fraude.\nSe conservan durante el tiempo que exige la ley. " +
+			"Puedo retirar mi consentimiento en cualquier momento o pedir otra opción al personal.",
+		"ar": "أوافق على معالجة صور وثيقة هويتي ووجهي، بما في ذلك المعالجة البيومترية، " +
+			"للتحقق من هويتي ومنع الاحتيال.\nتُحفظ الصور طوال المدة التي يفرضها القانون. " +
+			"يمكنني سحب موافقتي في أي وقت أو طلب طريقة أخرى من الموظفين.",
+	}[language], english)
+}

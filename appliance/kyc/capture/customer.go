@@ -1,0 +1,104 @@
+package capture
+
+import (
+	"context"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Channels of a consent that is given with a ticket.
+const (
+	ChannelWeb = "web"
+	ChannelApp = "app"
+)
+
+// Consent records that the customer agrees to the text that View gave for a language. version must be that text's, so
+// that nobody consents to a text that has changed since it was shown.
+func (s *Service) Consent(ctx context.Context, c Caller, language, version, channel string) error {
+	if channel != ChannelWeb && channel != ChannelApp {
+		return problem.New(problem.BadValue, "the channel must be web or app").WithField("channel")
+	}
+	b, err := s.Branding(c.Tenant, language)
+	if err != nil {
+		return err
+	}
+	if version != b.Consent.Version {
+		return problem.New(problem.BadValue, "the consent text has changed").WithField("version").WithAdvice("show the current text and ask again")
+	}
+	consent := &command.Consent{TextVersion: version, GivenAtNs: s.store.Now().UnixNano(), Channel: channel}
+	e := session.ConsentEvent(c.Caller, c.Session, consent)
+	e.Facts["language"], e.Facts["text_sha256"] = b.Consent.Language, b.Consent.hash()
+	return s.explain(c, s.change(ctx, c.Caller, &command.ChangeTicket{Session: c.Session, Consent: consent}, e))
+}
+
+// Put stores a picture, or the document's chip, in the caller's session. View then says whether it must be taken again.
+// Sending the same picture twice uses one try.
+func (s *Service) Put(ctx context.Context, c Caller, up session.Upload) error {
+	row, err := s.store.Session(c.Tenant, c.Session)
+	if err != nil {
+		return err
+	}
+	switch kind := state.LookupSlot(up.Slot).Kind; {
+	case kind != state.PictureSlot && kind != state.ChipSlot, !state.AcceptsSlot(row.Kind, up.Slot):
+		return problem.New(problem.BadValue, "this verification takes no such picture").WithField("slot")
+	case !isOpen(row):
+		return s.explain(c, proposal.Refusal(state.SessionClosed))
+	case state.AwaitsConsent(row):
+		return problem.New(problem.EvidenceMissing, "the consent is missing").WithField("consent").WithAdvice("consent first")
+	case state.AwaitsStaff(row):
+		return stoppedError()
+	}
+	up.Session, up.Repeated = c.Session, false
+	_, err = s.sessions.Put(ctx, c.Caller, up)
+	return s.explain(c, err)
+}
+
+func stoppedError() error {
+	return problem.New(problem.SessionClosed, "the verification waits for staff").WithAdvice("resume it first")
+}
+
+// SkipBack records that the document has no back, as with a passport. The verification may still ask for one.
+func (s *Service) SkipBack(ctx context.Context, c Caller) error {
+	return s.choose(ctx, c, &command.ChangeTicket{NoBack: true}, audit.SessionNoBack)
+}
+
+// AskStaff stops the flow and tells the bank, whose staff can finish the same session.
+func (s *Service) AskStaff(ctx context.Context, c Caller) error {
+	return s.choose(ctx, c, &command.ChangeTicket{AskStaff: true}, audit.SessionStaffAsk)
+}
+
+// Resume withdraws the request for staff.
+func (s *Service) Resume(ctx context.Context, c Caller) error {
+	return s.choose(ctx, c, &command.ChangeTicket{Resume: true}, audit.SessionStaffWithdraw)
+}
+
+func (s *Service) choose(ctx context.Context, c Caller, p *command.ChangeTicket, action audit.Action) error {
+	p.Session = c.Session
+	return s.explain(c, s.change(ctx, c.Caller, p, proposal.Event(c.Caller, action, "session", c.Session)))
+}
+
+// Submit sends the session to verification. It does nothing if that has happened already, as after a double tap or in
+// a second tab.
+func (s *Service) Submit(ctx context.Context, c Caller) error {
+	row, err := s.store.Session(c.Tenant, c.Session)
+	switch {
+	case err != nil:
+		return err
+	case state.AwaitsStaff(row):
+		return stoppedError()
+	case isOpen(row):
+		// The customer has done all the work, and would not understand being turned away because the queue is slow.
+		err = s.sessions.SubmitAdmitted(ctx, c.Caller, c.Session)
+	case s.hasEnded(row):
+		return &Denial{Ended, c.Tenant}
+	}
+	if isKind(err, problem.SessionClosed) {
+		return nil
+	}
+	return s.explain(c, err)
+}

@@ -1,0 +1,142 @@
+package capture
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+const (
+	// DefaultLife suits a link that is shown as a QR code.
+	DefaultLife = 15 * time.Minute
+	// MinLife and MaxLife limit what the bank may ask for. A link in a message may be read on the next day.
+	MinLife, MaxLife = time.Minute, 24 * time.Hour
+)
+
+// StartPath precedes the ticket in a link.
+const StartPath = "/capture/start/"
+
+// Link is a capture link.
+type Link struct {
+	Ticket  string
+	Expires time.Time
+}
+
+// URL returns the address of a link. origin, such as https://host:8443, applies if the node has no base URL.
+func (s *Service) URL(l *Link, origin string) string {
+	return strings.TrimRight(cmp.Or(s.baseURL, origin), "/") + StartPath + l.Ticket
+}
+
+// newLink returns the serial and the end of a link that lives as long as asked, or DefaultLife for 0.
+func (s *Service) newLink(life time.Duration) (*command.Ticket, error) {
+	if life = cmp.Or(life, DefaultLife); life < MinLife || life > MaxLife {
+		return nil, problem.New(problem.BadValue, "a link must be valid for 1 minute to 24 hours").WithField("expires_in")
+	}
+	if err := s.store.State.View(func(v *state.View) error {
+		if v.SupportsTickets() {
+			return nil
+		}
+		return problem.New(problem.ClusterState, "capture links cannot be issued before the cluster's upgrade is finalised").WithField("capture").
+			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or upload the pictures")
+	}); err != nil {
+		return nil, err
+	}
+	now, err := s.sessions.ClusterTime()
+	if err != nil {
+		return nil, err
+	}
+	serial, err := s.newSerial()
+	return &command.Ticket{Link: serial, LinkUntilNs: now.Add(life).UnixNano()}, err
+}
+
+// link returns a session's newest link, whether or not it still works.
+func (s *Service) link(row *command.Session) (*Link, error) {
+	ticket, err := s.secret(row, forTicket, row.Ticket.GetLink())
+	return &Link{ticket, time.Unix(0, row.Ticket.GetLinkUntilNs()).UTC()}, err
+}
+
+// Create creates a session with a link. The request may lack the consent. A repeated request returns the session's
+// newest link.
+func (s *Service) Create(ctx context.Context, c access.Caller, r session.Request, life time.Duration,
+	idem *proposal.Idempotency) (made *session.Session, l *Link, err error) {
+	if r.Ticket, err = s.newLink(life); err != nil {
+		return nil, nil, err
+	}
+	if made, err = s.sessions.Create(ctx, c, r, idem); err != nil {
+		return nil, nil, err
+	}
+	row, err := s.store.Session(c.Tenant, made.Id)
+	if err != nil {
+		return nil, nil, err
+	}
+	made.Ticket, made.ExpiresNs = row.Ticket, row.ExpiresNs
+	l, err = s.link(row)
+	return made, l, err
+}
+
+// Issue returns a new link for an open session, and revokes the link and the token before it. A repeated request returns
+// the session's newest link.
+func (s *Service) Issue(ctx context.Context, c access.Caller, id string, life time.Duration, idem *proposal.Idempotency) (*Link, error) {
+	t, err := s.newLink(life)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := s.sessions.Get(ctx, c, id); err != nil {
+		return nil, err
+	}
+	_, err = s.store.Propose(ctx, c, command.Type_ISSUE_LINK, &command.IssueLink{Session: id, Link: t.Link, UntilNs: t.LinkUntilNs}, idem,
+		session.LinkEvent(c, id, t.Link, t.LinkUntilNs))
+	if isKind(err, problem.SessionClosed) {
+		return nil, problem.New(problem.SessionClosed, "the session waits for no pictures, so it gets no link").WithAdvice("begin a new session")
+	}
+	if err != nil {
+		return nil, err
+	}
+	row, err := s.store.Session(c.Tenant, id)
+	if err != nil {
+		return nil, err
+	}
+	return s.link(row)
+}
+
+// Pending returns a session's link if it can still be redeemed, or nil.
+func (s *Service) Pending(c access.Caller, id string) (*Link, error) {
+	row, err := s.store.Session(c.Tenant, id)
+	if err != nil || row.Ticket == nil || s.refuseLink(row, row.Ticket.Link) != "" {
+		return nil, err
+	}
+	return s.link(row)
+}
+
+// Move returns a link with which the customer continues on another device. The caller's token works until that link is
+// redeemed. A link that is still good for a while is returned again, so that a reload does not spoil a scanned code.
+func (s *Service) Move(ctx context.Context, c Caller) (*Link, error) {
+	if l, err := s.Pending(c.Caller, c.Session); err != nil || l != nil && l.Expires.Sub(s.store.Now()) > DefaultLife/3 {
+		return l, err
+	}
+	l, err := s.Issue(ctx, c.Caller, c.Session, DefaultLife, nil)
+	return l, s.explain(c, err)
+}
+
+// RecordConsent records a consent that staff have obtained, for a session that was created without one. An earlier
+// consent stays.
+func (s *Service) RecordConsent(ctx context.Context, c access.Caller, id string, consent *command.Consent) error {
+	x, err := s.sessions.Get(ctx, c, id)
+	if err != nil || x.Consent != nil && x.State != state.Erased {
+		return err
+	}
+	return s.change(ctx, c, &command.ChangeTicket{Session: id, Consent: consent}, session.ConsentEvent(c, id, consent))
+}
+
+func (s *Service) change(ctx context.Context, c access.Caller, p *command.ChangeTicket, e *command.Event) error {
+	_, err := s.store.Propose(ctx, c, command.Type_CHANGE_TICKET, p, nil, e)
+	return err
+}

@@ -1,0 +1,117 @@
+package capture
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Step is what the customer does next.
+type Step string
+
+// The steps. Those for a picture have the name of its slot.
+const (
+	StepConsent  Step = "consent"
+	StepFront    Step = state.SlotFront
+	StepBack     Step = state.SlotBack
+	StepSelfie   Step = state.SlotSelfie
+	StepSubmit   Step = "submit"   // all pictures are there; the challenge, if any, comes before submitting
+	StepChecking Step = "checking" // submitted; a retake may still be asked for
+	StepDone     Step = "done"     // whatever the result is
+	StepStaff    Step = "staff"    // the customer has asked for staff
+)
+
+// View is all that a customer may know about a session.
+type View struct {
+	Session, Kind string
+	Step          Step
+	Pictures      []Picture // those of the session's kind, in order
+	// Retake says in the customer's language why the picture of this step must be taken again. It is empty on a first try.
+	Retake string
+	// CanSkipBack means that SkipBack would end StepBack.
+	CanSkipBack bool
+	// Challenge means that the session's kind has a challenge.
+	Challenge bool
+	// Test means that the tenant accepts only specimens.
+	Test      bool
+	ChipNonce []byte
+	Expires   time.Time // of the token; every request moves it, up to state.TicketLife
+	Branding  *Branding
+}
+
+// Picture is the progress of one picture.
+type Picture struct {
+	Slot      string
+	Done      bool // taken or skipped
+	TriesLeft int
+}
+
+// View returns the caller's session, with texts in the language that fits a tag or an Accept-Language header.
+func (s *Service) View(ctx context.Context, c Caller, language string) (*View, error) {
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	row, err := s.store.Session(c.Tenant, c.Session)
+	if err != nil {
+		return nil, err
+	}
+	if row.State == state.Erased {
+		return nil, &Denial{Reason: Unknown}
+	}
+	if why := s.refuseToken(row, c.Client); why != "" {
+		return nil, &Denial{why, c.Tenant}
+	}
+	v := &View{Session: row.Id, Kind: row.Kind, Step: StepOf(row), Pictures: Pictures(row), Test: c.Test == state.SpecimenTenant,
+		Challenge: state.NeedsSelfie(row.Kind), ChipNonce: row.ChipNonce, Expires: time.Unix(0, row.Ticket.HolderUntilNs).UTC()}
+	if v.Branding, err = s.Branding(c.Tenant, language); err != nil {
+		return nil, err
+	}
+	for _, r := range session.Retakes(row) {
+		if Step(r.Slot) == v.Step {
+			v.Retake = v.Branding.retakeText(r.Code)
+		}
+	}
+	v.CanSkipBack = v.Step == StepBack && v.Retake == ""
+	return v, nil
+}
+
+// StepOf returns the step that the customer of a session has reached.
+func StepOf(row *command.Session) Step {
+	switch {
+	case row.State == state.Submitted:
+		return StepChecking
+	case !isOpen(row):
+		return StepDone
+	case state.AwaitsStaff(row):
+		return StepStaff
+	case state.AwaitsConsent(row):
+		return StepConsent
+	}
+	for _, p := range Pictures(row) {
+		if !p.Done {
+			return Step(p.Slot)
+		}
+	}
+	return StepSubmit
+}
+
+// Pictures returns the progress of the pictures that a session's kind takes.
+func Pictures(row *command.Session) (all []Picture) {
+	for _, slot := range pictureSlots(row) {
+		e := state.EvidenceIn(row, slot)
+		done := e != nil && e.Refused == ""
+		if slot == state.SlotBack && e == nil {
+			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0)
+		}
+		all = append(all, Picture{slot, done, max(0, int(state.MaxTries(slot))-int(e.GetTries()))})
+	}
+	return all
+}
+
+func pictureSlots(row *command.Session) []string {
+	return slices.DeleteFunc(state.SlotsOfKind(state.PictureSlot), func(slot string) bool { return !state.AcceptsSlot(row.Kind, slot) })
+}

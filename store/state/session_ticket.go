@@ -1,0 +1,173 @@
+package state
+
+import (
+	"time"
+
+	"gatehouse/store/command"
+)
+
+// sinceTickets is the version from which a session can have a capture link.
+const sinceTickets = 5
+
+// ActorCustomer is the type of the actor who holds a ticket. Its ID is the serial of the link.
+const ActorCustomer = "customer"
+
+const (
+	// TicketIdle is how long a redeemed ticket lasts without a request.
+	TicketIdle = 20 * time.Minute
+	// TicketLife ends a ticket that is kept in use. It allows more than the ten extensions of WCAG 2.2, 2.2.1.
+	TicketLife = 4 * time.Hour
+	// StaffWait is how long a session stays open for staff, so that the customer can call or come on the next day.
+	StaffWait = 24 * time.Hour
+)
+
+// SupportsTickets reports whether every node knows capture links.
+func (v *View) SupportsTickets() bool { return v.Version() >= sinceTickets }
+
+// TenantOfSession returns the tenant that has a session, or "". A link names no tenant, so that it stays short.
+func (v *View) TenantOfSession(session string) (tenant string) {
+	v.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		if v.get(sessions, key(string(k), session)) != nil {
+			tenant = string(k)
+		}
+		return tenant == ""
+	})
+	return tenant
+}
+
+// AwaitsConsent reports whether a session was created without consent, and accepts no evidence yet.
+func AwaitsConsent(s *command.Session) bool { return s.Ticket != nil && s.Consent == nil }
+
+// AwaitsStaff reports whether the customer has stopped and asked for staff.
+func AwaitsStaff(s *command.Session) bool { return isCollecting(s) && s.Ticket.GetStaffAskedNs() != 0 }
+
+// isHolder reports whether the command's actor holds the session's ticket. The proposer has checked that too, but
+// another device may have taken over during a slow upload.
+func (a *applier) isHolder(s *command.Session) bool {
+	return s.Ticket != nil && s.Ticket.Holder == a.Actor.GetId() && a.ProposedAtNs < s.Ticket.HolderUntilNs
+}
+
+func (a *applier) loadCollectingSession(id string) (*command.Session, error) {
+	s, err := a.loadSession(id)
+	if err == nil && !isCollecting(s) {
+		return nil, refuse(SessionClosed)
+	}
+	return s, err
+}
+
+func setLink(s *command.Session, serial string, untilNs int64) error {
+	if !isValidName(serial) || untilNs <= 0 || serial == s.Ticket.GetHolder() {
+		return refuse(Malformed)
+	}
+	if s.Ticket == nil {
+		s.Ticket = &command.Ticket{}
+	}
+	s.Ticket.Link, s.Ticket.LinkUntilNs = serial, untilNs
+	s.ExpiresNs = max(s.ExpiresNs, untilNs)
+	s.Retakes = true // the page can always take another picture
+	return nil
+}
+
+// saveTicket saves a collecting session whose deadline was at wasNs, and wakes its watchers.
+func (a *applier) saveTicket(s *command.Session, wasNs int64) error {
+	if s.ExpiresNs != wasNs {
+		a.del(deadlines, deadlineKey(wasNs, deadlineExpire, s))
+		a.put(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s), nil)
+	}
+	for _, e := range a.Events {
+		e.Subject = s.Subject
+	}
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	return a.saveSession(s)
+}
+
+// issueLink replaces a session's link. A link from the bank also ends the holder's token, because the old link may
+// have reached the wrong person. A customer who moves to another device keeps it until that device has taken over.
+func (a *applier) issueLink(p *command.IssueLink) error {
+	s, err := a.loadCollectingSession(p.Session)
+	if err != nil {
+		return err
+	}
+	was := s.ExpiresNs
+	if err := setLink(s, p.Link, p.UntilNs); err != nil {
+		return err
+	}
+	if t := s.Ticket; a.Actor.GetType() != ActorCustomer {
+		t.Holder, t.HolderUntilNs, t.Claim, t.StaffAskedNs = "", 0, nil, 0
+	}
+	a.answer.Id = p.Link // a repeated request must get this link, not a later one
+	return a.saveTicket(s, was)
+}
+
+func (a *applier) redeemLink(p *command.RedeemLink) error {
+	s, err := a.loadCollectingSession(p.Session)
+	if err != nil {
+		return err
+	}
+	t, was := s.Ticket, s.ExpiresNs
+	switch {
+	case !isHashOrEmpty(p.Claim):
+		return refuse(Malformed)
+	case t == nil || t.Link != p.Link || t.Holder == p.Link || a.ProposedAtNs >= t.LinkUntilNs:
+		return refuse(TicketInvalid)
+	}
+	t.Holder, t.Claim, t.RedeemedNs, t.StaffAskedNs = p.Link, p.Claim, a.ProposedAtNs, 0
+	t.HolderUntilNs = a.ProposedAtNs + int64(TicketIdle)
+	s.ExpiresNs = max(s.ExpiresNs, t.HolderUntilNs)
+	return a.saveTicket(s, was)
+}
+
+// extendTicket gives the holder, and with it the session, more time.
+func (a *applier) extendTicket(p *command.ExtendTicket) error {
+	s, err := a.loadCollectingSession(p.Session)
+	if err != nil {
+		return err
+	}
+	if !a.isHolder(s) {
+		return refuse(TicketInvalid)
+	}
+	t, was := s.Ticket, s.ExpiresNs
+	t.HolderUntilNs = max(t.HolderUntilNs, min(a.ProposedAtNs+int64(TicketIdle), t.RedeemedNs+int64(TicketLife)))
+	s.ExpiresNs = max(s.ExpiresNs, t.HolderUntilNs)
+	return a.saveTicket(s, was)
+}
+
+// changeTicket records the customer's consent or choice. A repetition changes nothing and records no event.
+func (a *applier) changeTicket(p *command.ChangeTicket) error {
+	s, err := a.loadCollectingSession(p.Session)
+	if err != nil {
+		return err
+	}
+	t, was := s.Ticket, s.ExpiresNs
+	switch {
+	case p.Consent != nil && s.Consent == nil && t != nil:
+		s.Consent = p.Consent
+	case p.NoBack && t != nil && !t.NoBack:
+		t.NoBack = true
+	case p.AskStaff && t != nil && t.StaffAskedNs == 0:
+		t.StaffAskedNs = a.ProposedAtNs
+		s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+int64(StaffWait))
+		if err := a.notifyWebhooksOf(s, EventStaffAsked); err != nil {
+			return err
+		}
+	case p.Resume && t.GetStaffAskedNs() != 0:
+		t.StaffAskedNs = 0
+	default:
+		a.Events = nil
+		return nil
+	}
+	return a.saveTicket(s, was)
+}
+
+// waiveRetakes lets staff submit the session of a customer who has given up. If a picture is unusable, the session
+// then goes to review instead of asking for another.
+func waiveRetakes(s *command.Session) {
+	s.Ticket.StaffAskedNs = 0
+	if firstSlotToRetake(s) == "" {
+		return
+	}
+	s.Retakes, s.BackMissing = false, ""
+	for _, e := range s.Evidence {
+		e.Refused, e.OnArrival = "", false
+	}
+}
