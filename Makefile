@@ -133,8 +133,9 @@ generate:
 	go run ./cmd/generate/routes
 	go run ./cmd/generate/page
 	go run $(ESBUILD) ui/script/console.ts --bundle --minify --format=esm --target=es2022 --log-level=warning --outfile=ui/console.js
+	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=ui/capture/worker.js
 
-GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js
+GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/worker.js
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }

@@ -14,6 +14,7 @@ python3 -m pip --version >/dev/null 2>&1 || command -v pip3 >/dev/null || comman
 [ -e /usr/include/jpeglib.h ] && [ -e "$(gcc -print-file-name=libjpeg.a 2>/dev/null || echo none)" ] || need libjpeg62-turbo-dev
 command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 # the tests' own networks
 [ "${1:-}" != test ] || command -v chromium >/dev/null || need chromium # the console's tests
+[ "${1:-}" != test ] || command -v firefox-esr >/dev/null || need firefox-esr # the capture page's tests
 [ "${1:-}" != test ] || command -v pdftotext >/dev/null || need poppler-utils # reads the PDF reports back
 if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
