@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/appliance/kyc/jobs"
+	"gatehouse/appliance/kyc/liveness"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/modelset"
@@ -65,6 +66,7 @@ type Services struct {
 	Sessions   *session.Service
 	Capture    *capture.Service
 	Subjects   *subject.Service
+	Challenges *liveness.Service
 	Faces      *faces.Service
 	Analysis   *analysis.Service
 	Approvals  *approval.Service
@@ -97,6 +99,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Subjects:   subject.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
 		Faces:      faces.New(c.Store, c.Galleries, c.Models, pictures),
 		Analysis:   pictures,
+		Challenges: liveness.New(c.Store, c.Models, c.Policies),
 		Approvals:  approval.New(c.Store),
 		Batch:      batch.New(c.Store, c.Screening),
 		Reviews:    review.New(c.Store, c.Screening, c.Policies, c.Galleries),

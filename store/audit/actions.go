@@ -100,7 +100,11 @@ const (
 	ListRollback Action = "list.rollback"
 	ListStale    Action = "list.stale"
 
+	LivenessAttend  Action = "liveness.attend"
+	LivenessEnd     Action = "liveness.end"
 	LivenessProcess Action = "liveness.process"
+	LivenessStart   Action = "liveness.start"
+	LivenessStep    Action = "liveness.step"
 
 	LogEpochStart  Action = "log.epoch.start"
 	LogKeyRotate   Action = "log.key.rotate"
@@ -304,7 +308,11 @@ var actionDescriptions = []actionDescription{
 	{action: ListReject, text: "a screening list was rejected"},
 	{action: ListRollback, text: "an earlier screening list took effect again"},
 	{action: ListStale, text: "a screening list is older than allowed"},
+	{action: LivenessAttend, text: "staff vouched that a customer was present", since: 5},
+	{action: LivenessEnd, text: "a try at the challenge ended", since: 5},
 	{action: LivenessProcess, text: "the liveness of a face was checked"},
+	{action: LivenessStart, text: "a try at the challenge started", since: 5},
+	{action: LivenessStep, text: "a step of the challenge was answered", since: 5},
 	{action: LogEpochStart, text: "the log continues under a new epoch", category: CategorySettings},
 	{action: LogKeyRotate, text: "the key that signs checkpoints was replaced", category: CategoryKeys},
 	{action: LogSegmentSeal, text: "a segment of the log was sealed into files"},

@@ -112,6 +112,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.extendTicket(p)
 	case *command.AddEvidence:
 		return a.addEvidence(p)
+	case *command.AdvanceChallenge:
+		return a.advanceChallenge(p)
+	case *command.Attend:
+		return a.attendSession(p)
 	case *command.Submit:
 		return a.submitSession(p)
 	case *command.Retry:

@@ -29,7 +29,7 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	found := 0
 	for _, e := range s.Evidence {
 		e.Tries, e.OnArrival, e.Refused = 0, false, "" // tries restart after a decision
-		if why, asked := p.Retakes[e.Slot]; asked && LookupSlot(e.Slot).IsPicture() {
+		if why, asked := p.Retakes[e.Slot]; asked && LookupSlot(e.Slot).IsPicture() && !e.Challenged {
 			e.Refused = why
 			found++
 		}
@@ -37,6 +37,9 @@ func (a *applier) retakeCase(p *command.RetakeCase) error {
 	slots := slices.Sorted(maps.Keys(p.Retakes))
 	if found < len(slots) {
 		return refuse(EvidenceMissing)
+	}
+	if _, asked := p.Retakes[SlotSelfie]; asked {
+		renewChallenge(s)
 	}
 	a.addStep(c, &command.Step{Action: StepRetake, Note: p.Note})
 	if err := a.dequeueCase(c); err != nil {

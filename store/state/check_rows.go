@@ -120,6 +120,8 @@ func (c *checker) checkSessions(tenant string) error {
 			{s.State != Expired || len(s.Evidence) == 0 || row(deadlines, purgeDeadlineKey(s)) || mayLackDeadline(c, u, s.Id),
 				"the session has expired but its evidence has no deletion deadline"},
 			{s.State != Erased || len(s.Evidence)+len(s.Metadata)+len(s.Expected) == 0, "the session was erased and has evidence or metadata"},
+			{s.State != Erased || s.Challenge == nil, "the session was erased and has a challenge"},
+			{isCollecting(s) || len(s.Challenge.GetRunning()) == 0, "the session is closed and has a running challenge"},
 			{hasValidMetadata(s) && !slices.ContainsFunc(s.Pairs, func(m []byte) bool { return !row(metadata, metadataKey(s, m)) }),
 				"the session is missing from the metadata index"},
 		} {

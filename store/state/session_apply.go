@@ -79,6 +79,7 @@ func (a *applier) createSession(p *command.CreateSession) error {
 			return err
 		}
 	}
+	s.Attended = p.Session.GetAttended() && a.isVersionActive(sincePresence)
 	s.Subject, s.State = u.Id, Created
 	for _, e := range a.Events {
 		e.Subject = u.Id
@@ -128,6 +129,9 @@ func isCollecting(s *command.Session) bool { return s.State == Created || s.Stat
 
 func (a *applier) saveSession(s *command.Session) error {
 	s.Revision = a.entry.Index
+	if !isCollecting(s) {
+		dropRunningChallenge(s)
+	}
 	if a.corrected {
 		a.trackSimulatedReview(s)
 	}
@@ -161,6 +165,9 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if n > slot.Tries || !a.isVersionActive(slot.Since) { // earlier releases give an unknown slot no tries
 		return refuse(TriesUsedUp)
 	}
+	if i >= 0 && s.Evidence[i].Challenged {
+		return refuse(TriesUsedUp)
+	}
 	if !isValidName(e.Id) || !isValidName(e.Blob) {
 		return refuse(Malformed)
 	}
@@ -174,7 +181,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if a.get(blobs, key(e.Blob)) != nil { // a shared blob would be deleted with its first owner
 		return refuse(Exists)
 	}
-	e.Tries = n
+	e.Tries, e.Challenged = n, false
 	if !a.isVersionActive(4) || !s.Retakes || n == slot.Tries || !slot.IsPicture() { // a reviewer judges the last try, even if it is unusable
 		e.Refused = ""
 	}

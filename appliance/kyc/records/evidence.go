@@ -2,14 +2,18 @@ package records
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"io"
 	"slices"
 	"strings"
 	"time"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster/replica"
+	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -26,6 +30,14 @@ func MaxEvidence() (size int64) {
 // BlobHeader returns the blob header of a session's evidence. The subject's key is not versioned yet.
 func BlobHeader(row *command.Session, e *command.Evidence) blob.Header {
 	return blob.Header{Tenant: row.Tenant, Subject: row.Subject, Object: e.Id, KeyID: row.Subject, KeyVersion: 1, Class: e.Class}
+}
+
+// EvidenceEvent returns the audit event for evidence that was stored.
+func EvidenceEvent(c access.Caller, row *command.Session, e *command.Evidence) (added *command.Event, err error) {
+	added = proposal.Event(c, audit.SessionEvidenceAdd, "evidence", e.Id)
+	added.Subject, added.Facts = row.Subject, map[string]string{"session": row.Id, "slot": e.Slot, "media_type": e.Class}
+	added.ObjectSha256, err = hex.DecodeString(e.Blob)
+	return added, err
 }
 
 // SortedEvidence returns the evidence sorted by slot.

@@ -105,7 +105,7 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	if e.Request, err = t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...)); err != nil {
 		return nil, err
 	}
-	stored, err := hex.DecodeString(ref.Name)
+	added, err := records.EvidenceEvent(c, row, e)
 	if err != nil {
 		return nil, err
 	}
@@ -117,9 +117,6 @@ func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *co
 	} else if glance {
 		e.Refused = s.precheckSelfie(ctx, row, e)
 	}
-	added := proposal.Event(c, audit.SessionEvidenceAdd, "evidence", e.Id)
-	added.ObjectSha256, added.Subject = stored, row.Subject
-	added.Facts = map[string]string{"session": row.Id, "slot": up.Slot, "media_type": in.class}
 	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}, nil, added)
 	if err != nil {
 		var p *problem.Problem
@@ -178,6 +175,9 @@ func (s *Service) explainRefusal(c access.Caller, up Upload, err error) error {
 			at = "in review"
 		}
 		return problem.New(problem.SessionClosed, "the session is already %s", at).WithAdvice("begin a new session for other pictures")
+	case state.EvidenceIn(row, up.Slot).GetChallenged():
+		return problem.New(problem.TriesUsedUp, "%s holds a frame of the challenge, which cannot be replaced", up.Slot).WithField(up.Slot).
+			WithAdvice("leave the frame out")
 	case errors.Is(err, problem.New(problem.TriesUsedUp, "")):
 		return problem.New(problem.TriesUsedUp, "%s", triesUsedText(up.Slot)).WithField(up.Slot).WithAdvice("begin a new session")
 	}

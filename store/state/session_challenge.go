@@ -1,0 +1,134 @@
+package state
+
+import (
+	"slices"
+
+	"gatehouse/store/command"
+)
+
+// sincePresence is the version from which a session can have a challenge or be attended.
+const sincePresence = 5
+
+const (
+	// MaxChallengeFailures is the number of failed tries after which a session goes on without a passed challenge.
+	MaxChallengeFailures = 3
+	// MaxChallengeDraws limits all tries, so that two may be interrupted for free, but nobody can draw steps until a
+	// recording fits.
+	MaxChallengeDraws = MaxChallengeFailures + 2
+)
+
+// SlotChallengeFace is the slot of the challenge's frame that is compared with the selfie.
+const SlotChallengeFace = FramePrefix + "1"
+
+// SupportsPresence reports whether every node knows challenges and attendance.
+func (v *View) SupportsPresence() bool { return v.Version() >= sincePresence }
+
+// ChallengeTriesLeft returns the number of tries that may still fail, including a running one.
+func ChallengeTriesLeft(c *command.Challenge) int {
+	draws := MaxChallengeDraws - int(c.GetDraws())
+	if len(c.GetRunning()) > 0 {
+		draws++
+	}
+	return max(0, min(draws, MaxChallengeFailures-int(c.GetFailures())))
+}
+
+// IsChallengeOver reports whether a session's challenge was passed or has no tries left.
+func IsChallengeOver(s *command.Session) bool {
+	return s.GetChallenge().GetPassed() || ChallengeTriesLeft(s.GetChallenge()) == 0
+}
+
+// advanceChallenge replaces a session's challenge by its next revision. Of two requests that saw the same revision, only
+// the first counts.
+func (a *applier) advanceChallenge(p *command.AdvanceChallenge) error {
+	s, err := a.loadSession(p.Session)
+	if err != nil {
+		return err
+	}
+	old, next := s.Challenge, p.Challenge
+	switch {
+	case !isCollecting(s):
+		return refuse(SessionClosed)
+	case next.GetRevision() != old.GetRevision()+1:
+		return refuse(StaleAttempt)
+	case IsChallengeOver(s), next.Draws > MaxChallengeDraws:
+		return refuse(TriesUsedUp)
+	case !NeedsSelfie(s.Kind), next.Draws < old.GetDraws(), next.Failures < old.GetFailures(), next.Passed && len(next.Running) > 0:
+		return refuse(Malformed)
+	}
+	for _, frame := range p.Frames {
+		if err := a.keepChallengeFrame(s, frame); err != nil {
+			return err
+		}
+	}
+	s.Challenge, s.State = next, Collecting
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	return a.saveSession(s)
+}
+
+// keepChallengeFrame puts a frame into its slot. The first slot starts a try, and displaces the frames of earlier ones.
+func (a *applier) keepChallengeFrame(s *command.Session, frame *command.Evidence) error {
+	slot := LookupSlot(frame.Slot)
+	if slot.Kind != FrameSlot || !isValidName(frame.Id) || !isValidName(frame.Blob) {
+		return refuse(Malformed)
+	}
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	if (t.Test == SpecimenTenant) != (frame.Specimen != "") {
+		return refuse(Malformed)
+	}
+	if a.get(blobs, key(frame.Blob)) != nil {
+		return refuse(Exists)
+	}
+	isDisplaced := func(e *command.Evidence) bool {
+		return e.Slot == slot.Name || e.Challenged && slot.Name == SlotChallengeFace
+	}
+	for _, e := range s.Evidence {
+		if !isDisplaced(e) {
+			continue
+		}
+		if err := a.retireEvidence(s, e); err != nil {
+			return err
+		}
+	}
+	frame.Challenged, frame.Tries, frame.Refused, frame.OnArrival = true, slot.Tries, "", false
+	s.Evidence = append(slices.DeleteFunc(s.Evidence, isDisplaced), frame)
+	a.put(blobs, key(frame.Blob), key(a.Tenant, s.Id))
+	a.answer.Named = append(a.answer.Named, frame.Blob)
+	a.count(s, Tally{CountAddedBytes, "", uint64(max(0, frame.Stored))})
+	return a.countStoredBytes(a.Tenant, s.Id, frame.Stored)
+}
+
+// dropRunningChallenge deletes the observations of a try that can no longer be finished, because they hold face templates.
+func dropRunningChallenge(s *command.Session) {
+	if c := s.Challenge; len(c.GetRunning()) > 0 {
+		c.Running = nil
+		c.Revision++
+	}
+}
+
+// renewChallenge grants new tries for a challenge that was not passed.
+func renewChallenge(s *command.Session) {
+	if c := s.Challenge; c != nil && !c.Passed {
+		c.Draws, c.Failures = 0, 0
+		c.Revision++
+	}
+}
+
+// attendSession records that staff vouch for the customer's presence.
+func (a *applier) attendSession(p *command.Attend) error {
+	s, err := a.loadSession(p.Session)
+	switch {
+	case err != nil:
+		return err
+	case s.Attended:
+		a.Events = nil // the same statement again: no-op
+		return nil
+	case !isCollecting(s):
+		return refuse(SessionClosed)
+	}
+	s.Attended = true
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	return a.saveSession(s)
+}
