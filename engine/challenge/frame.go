@@ -22,6 +22,9 @@ const (
 	MaxFrameBytes        = 512 << 10
 	// MinSide and MaxSide limit both sides, in pixels. A long side of 640 is best: more only costs time.
 	MinSide, MaxSide = 240, 1280
+
+	// workingSide is the long side to which larger frames are reduced.
+	workingSide = 640
 )
 
 // ErrFrames marks frames that cannot be measured. Its details describe only the files, and may be shown to the sender.

@@ -2,28 +2,156 @@ package challenge
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"slices"
 
 	"gatehouse/engine"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
 )
 
 // Observation is what Measure saw in one step. It holds biometric data, so it must be stored encrypted.
 type Observation struct {
 	Step Step `json:"step"`
-	// Frontal and Peak index the frames worth keeping as evidence: facing the camera, and furthest into the movement.
-	Frontal  int      `json:"frontal"`
-	Peak     int      `json:"peak"`
-	Response Response `json:"response,omitzero"`
+	// Frontal and Peak index the frames worth keeping as evidence: facing the camera, and well into the movement.
+	Frontal int `json:"frontal"`
+	Peak    int `json:"peak"`
+	// TimesMS holds the time of every frame.
+	TimesMS []int64 `json:"times_ms"`
+	// Searched counts the frames that were searched for a face, and Track has an entry for each that shows one.
+	Searched int    `json:"searched"`
+	Track    []Pose `json:"track,omitempty"`
+	// Repeated is true if the step repeats a camera picture. Opening identifies its first picture in other steps.
+	Repeated bool   `json:"repeated,omitempty"`
+	Opening  []byte `json:"opening,omitempty"`
+
+	Portraits []Portrait    `json:"portraits,omitempty"`
+	Liveness  face.Liveness `json:"liveness,omitzero"`
+	Parallax  Parallax      `json:"parallax,omitzero"`
+	Response  Response      `json:"response,omitzero"`
 }
 
-// Response is the face's response to the colours.
-type Response struct{}
+// The detector takes most of the time, so it searches only this many frames of a step. Nothing moves in the colour step.
+const searchedInMovement, searchedInColours = 10, 5
 
-func (r *Response) isConfirmed() bool { return false }
+// sighting is a frame that shows a face.
+type sighting struct {
+	index   int // among the step's frames
+	picture *picture.Picture
+	face    face.Face
+	pose    Pose
+}
 
-// Measure measures the frames of a step.
+// Measure measures the frames of a step. Whatever they show is no error, so that the sender learns nothing from one.
+// Error: ErrFrames.
 func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (Observation, error) {
 	if err := step.check(); err != nil {
 		return Observation{}, err
 	}
-	return Observation{Step: step}, checkFrames(frames)
+	pictures, err := decodeFrames(ctx, e, frames)
+	if err != nil {
+		return Observation{}, err
+	}
+	o := Observation{Step: step, Searched: min(len(frames), searchedInMovement)}
+	if step.Kind == Colours {
+		o.Searched = searchedInColours
+	}
+	for _, f := range frames {
+		o.TimesMS = append(o.TimesMS, f.At.Milliseconds())
+	}
+	o.Repeated, o.Opening = findRepeats(frames, pictures)
+	seen, err := findFaces(ctx, e.Faces, pictures, o.TimesMS, o.Searched)
+	if err != nil {
+		return Observation{}, err
+	}
+	if len(seen) == 0 {
+		return o, nil
+	}
+	for _, s := range seen {
+		o.Track = append(o.Track, s.pose)
+	}
+	frontal, peak := &seen[0], &seen[choosePeak(step.Kind, o.Track)]
+	o.Frontal, o.Peak = frontal.index, peak.index
+	switch step.Kind {
+	case Colours:
+		o.Response = measureResponse(step.Colours, o.TimesMS, measureTints(pictures, seen))
+	case TurnLeft, TurnRight, LookUp:
+		o.Parallax = measureParallax(frontal, peak)
+	}
+	if o.Liveness, err = e.Faces.AssessLiveness(ctx, frontal.picture, &frontal.face); err != nil {
+		return Observation{}, fmt.Errorf("assessing liveness: %w", err)
+	}
+	if o.Portraits, err = takePortraits(ctx, e.Faces, seen, peak); err != nil {
+		return Observation{}, fmt.Errorf("computing templates: %w", err)
+	}
+	return o, nil
+}
+
+func decodeFrames(ctx context.Context, e *engine.Engine, frames []Frame) ([]*picture.Picture, error) {
+	if err := checkFrames(frames); err != nil {
+		return nil, err
+	}
+	pictures := make([]*picture.Picture, len(frames))
+	for i, f := range frames {
+		p, err := e.Decode(ctx, f.JPEG)
+		if picture.IsRefusal(err) {
+			return nil, fmt.Errorf("%w: frame %d: %w", ErrFrames, i+1, err)
+		} else if err != nil {
+			return nil, fmt.Errorf("decoding frame %d: %w", i+1, err)
+		}
+		p = p.FitWithin(workingSide)
+		p.FullWidth, p.FullHeight = p.Width, p.Height // so that landmarks are in the pixels that remain
+		// The headers agree, but Exif data can still rotate a picture.
+		if pictures[i] = p; p.Width != pictures[0].Width || p.Height != pictures[0].Height {
+			return nil, fmt.Errorf("%w: frame %d is rotated against the first; send upright frames", ErrFrames, i+1)
+		}
+	}
+	return pictures, nil
+}
+
+// findFaces searches count evenly spread frames, including the first and the last.
+func findFaces(ctx context.Context, faces *face.Analyser, pictures []*picture.Picture, timesMS []int64, count int) ([]sighting, error) {
+	var seen []sighting
+	for n := range count {
+		i := n * (len(pictures) - 1) / (count - 1)
+		f, second, err := faces.DetectInFrame(ctx, pictures[i])
+		if errors.Is(err, face.ErrNoFace) {
+			continue
+		} else if err != nil {
+			return nil, fmt.Errorf("searching frame %d: %w", i+1, err)
+		}
+		if pose, ok := estimatePose(&f); ok {
+			pose.AtMS, pose.Second = timesMS[i], round(second)
+			seen = append(seen, sighting{i, pictures[i], f, pose})
+		}
+	}
+	return seen, nil
+}
+
+// Limits of the frames' times, in milliseconds.
+const (
+	// latestStartMS is about the time to read an instruction and begin to move. A later frame may miss the start.
+	latestStartMS = 700
+	// longestGapMS lets a slow phone skip two frames in a row. A whole turn and return could hide in a longer gap.
+	longestGapMS = 1300
+	// longestStepMS lets a page wait for a customer who is slow.
+	longestStepMS = 8000
+	// shortestShare is the part of a step that remains if a slow phone skips its last two frames.
+	shortestShare = 0.7
+)
+
+// isEvenlyTimed reports whether the frames' times rise and cover the step.
+func (o *Observation) isEvenlyTimed() bool {
+	t := o.TimesMS
+	if len(t) == 0 || t[0] < 0 || t[0] > latestStartMS || !slices.IsSorted(t) {
+		return false
+	}
+	for i := 1; i < len(t); i++ {
+		if gap := t[i] - t[i-1]; gap == 0 || gap > longestGapMS {
+			return false
+		}
+	}
+	last := t[len(t)-1]
+	return float64(last) >= shortestShare*float64(o.Step.DurationMS) && last <= longestStepMS
 }

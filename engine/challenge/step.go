@@ -25,6 +25,8 @@ const (
 	Colours    Kind = "colours"
 )
 
+func movements() []Kind { return []Kind{TurnLeft, TurnRight, LookUp, ComeCloser} }
+
 // Colour is an sRGB colour that fills the screen. It is [r, g, b] in JSON.
 type Colour [3]uint8
 
@@ -49,8 +51,9 @@ const (
 	// shortPath and longPath are the numbers of movements with and without a confirmed colour response.
 	shortPath, longPath = 2, 5
 
-	// movementMS allows 2 s to read a short instruction and react, which is twice the usual time, and 1.5 s to move.
-	movementMS, movementIntervalMS = 3500, 350
+	// movementMS allows 2 s to read a short instruction and react, which is twice the usual time, and 1.6 s to move.
+	// Turning and returning takes a second or more, so the interval cannot miss it.
+	movementMS, movementIntervalMS = 3600, 400
 	// colourIntervalMS gives two frames or more to each colour, at a different phase each time, which reveals the lag.
 	colourIntervalMS = 200
 )
@@ -96,7 +99,7 @@ func isComplete(done []Observation) bool {
 // drawMovement draws whole paths until one is allowed. That makes all allowed paths equally likely, so that no recording
 // is a better guess than another.
 func drawMovement(random *rand.Rand, moves []Kind) Kind {
-	kinds := [...]Kind{TurnLeft, TurnRight, LookUp, ComeCloser}
+	kinds := movements()
 	for {
 		path := slices.Clone(moves)
 		for len(path) < longPath {
