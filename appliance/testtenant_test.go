@@ -66,6 +66,7 @@ func TestATestTenant(t *testing.T) {
 	t.Run("a rejection", r.rejection)
 	t.Run("a slow one", r.slow)
 	t.Run("a person's decision", r.person)
+	t.Run("matches", r.matches)
 	t.Run("other pictures", r.others)
 	t.Run("single capabilities", r.singles)
 	t.Run("a real tenant", r.real)
@@ -207,6 +208,30 @@ func (r *simulation) person(t *testing.T) {
 	r.app.Do(t, "DELETE", "/v1/webhooks/"+hook, nil).Want(t, 200)
 }
 
+// matches checks that an alert, a duplicate and a blocklist match need no preparation, and can be decided.
+func (r *simulation) matches(t *testing.T) {
+	reviewers := []*appliancetest.Client{r.app, r.home.Key(t, access.Reviewer, access.Compliance)}
+	for _, reason := range []string{"screening.hit", "duplicate.face", "blocklist.face"} {
+		id := r.begin(t, "approved", reason)
+		path := "/v1/cases/" + r.comes(t, id, "review").Text(t, "case")
+		if a := r.app.Do(t, "GET", path, nil, "Purpose: review").Want(t, 200); !strings.Contains(string(a.Body), `"`+reason+`"`) {
+			t.Errorf("%s: %s", reason, a.Body)
+		}
+		for i, reviewer := range reviewers {
+			if r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Want(t, 200).Text(t, "state") != "review" {
+				break
+			}
+			reviewer.Do(t, "POST", path+"/claim", nil).Want(t, 200)
+			if i == 0 && reason == "screening.hit" {
+				judgement := map[string]string{"list": "specimen", "entry": id, "judgement": "false_positive", "rationale": "another date of birth"}
+				reviewer.Do(t, "POST", path+"/hits", appliancetest.JSON(judgement)).Want(t, 200)
+			}
+			reviewer.Do(t, "POST", path+"/decision", appliancetest.JSON(map[string]string{"outcome": "approved", "reason": "confirmed"})).Want(t, 200)
+		}
+		r.comes(t, id, "approved")
+	}
+}
+
 // others checks that a picture that encodes no outcome is refused with advice, and not stored.
 func (r *simulation) others(t *testing.T) {
 	id, p := r.app.Create(t), appliancetest.Evidence(t)
@@ -333,4 +358,20 @@ func TestALoadTestTenant(t *testing.T) {
 	if pictures() != 0 {
 		t.Errorf("%d files are left", pictures())
 	}
+}
+
+// A tenant that discards selfies keeps the document and the template.
+func TestDiscardedSelfie(t *testing.T) {
+	r := newSimulation(t)
+	r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ndiscard: {selfie: true}\n"})).Want(t, 200)
+	id := r.begin(t, "approved", "approved")
+	r.comes(t, id, "approved")
+	if err := r.Appliance().AdvanceClock(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	evidence := "/v1/sessions/" + id + "/evidence/"
+	r.app.Do(t, "GET", evidence+"selfie", nil, "Purpose: review").Want(t, 404)
+	r.app.Do(t, "GET", evidence+"document_front", nil, "Purpose: review").Want(t, 200)
+	block := appliancetest.Form(t, appliancetest.Part{Name: "session", Bytes: []byte(id)}, appliancetest.Part{Name: "reason", Bytes: []byte("fraud")})
+	r.app.Do(t, "POST", "/v1/blocklist", block).Want(t, 201)
 }

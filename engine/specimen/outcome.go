@@ -25,13 +25,15 @@ const (
 	Selfie   Part = "the selfie"
 )
 
-// Outcome names that the code refers to. The other names are reason codes.
+// Outcome names that the code refers to. Most other names are reason codes.
 const (
 	Approved = "approved"
 	Rejected = "rejected"
 	Review   = "review"
 	Failed   = "failed"
 	Slow     = "slow"
+
+	ScreeningAlert = "screening.hit"
 )
 
 // Outcomes returns all outcomes.
@@ -44,6 +46,9 @@ func Outcomes() []Outcome {
 		{"review.rejected", Any, "in review, and rejected some seconds later", 5},
 		{Failed, Any, "failed: an error of the node", 6},
 		{Slow, Any, "approved after more than half a minute", 7},
+		{ScreeningAlert, Any, "in review: a sanctions alert", 8},
+		{"duplicate.face", Any, "in review: another customer has this face", 9},
+		{"blocklist.face", Any, "in review: the face is on the blocklist", 10},
 
 		{"document.expired", Document, "rejected: it has expired", 20},
 		{"document.blurred", Document, "retake: it is blurred", 21},

@@ -1705,6 +1705,8 @@ type Complete struct {
 	Alerts             []*ScreeningRecord     `protobuf:"bytes,40,rep,name=alerts,proto3" json:"alerts,omitempty"`                                         // for the person's screening history
 	Delisted           []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`                                     // of an approval: true matches that the screened lists no longer have
 	CloneSuspected     bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"` // the chip gave a wrong response
+	DiscardFrames      bool                   `protobuf:"varint,140,opt,name=discard_frames,json=discardFrames,proto3" json:"discard_frames,omitempty"`    // the tenant does not keep them after the decision
+	DiscardSelfie      bool                   `protobuf:"varint,141,opt,name=discard_selfie,json=discardSelfie,proto3" json:"discard_selfie,omitempty"`    // nor the selfie
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -1875,6 +1877,20 @@ func (x *Complete) GetDelisted() []*EntryRef {
 func (x *Complete) GetCloneSuspected() bool {
 	if x != nil {
 		return x.CloneSuspected
+	}
+	return false
+}
+
+func (x *Complete) GetDiscardFrames() bool {
+	if x != nil {
+		return x.DiscardFrames
+	}
+	return false
+}
+
+func (x *Complete) GetDiscardSelfie() bool {
+	if x != nil {
+		return x.DiscardSelfie
 	}
 	return false
 }
@@ -7934,6 +7950,8 @@ type Session struct {
 	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                // of its creator at that time; set by the state
 	Assurance         string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`                         // as in its last Complete
 	CloningExcluded   bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
+	DiscardFrames     bool                   `protobuf:"varint,140,opt,name=discard_frames,json=discardFrames,proto3" json:"discard_frames,omitempty"` // as in its last Complete
+	DiscardSelfie     bool                   `protobuf:"varint,141,opt,name=discard_selfie,json=discardSelfie,proto3" json:"discard_selfie,omitempty"`
 	Retaken           bool                   `protobuf:"varint,88,opt,name=retaken,proto3" json:"retaken,omitempty"`                           // it has been counted as retaken
 	InReviewNs        int64                  `protobuf:"varint,89,opt,name=in_review_ns,json=inReviewNs,proto3" json:"in_review_ns,omitempty"` // since when it has waited for its first decision by people; 0: it does not
 	Ticket            *Ticket                `protobuf:"bytes,125,opt,name=ticket,proto3" json:"ticket,omitempty"`                             // set for good once a capture link was issued
@@ -8189,6 +8207,20 @@ func (x *Session) GetAssurance() string {
 func (x *Session) GetCloningExcluded() bool {
 	if x != nil {
 		return x.CloningExcluded
+	}
+	return false
+}
+
+func (x *Session) GetDiscardFrames() bool {
+	if x != nil {
+		return x.DiscardFrames
+	}
+	return false
+}
+
+func (x *Session) GetDiscardSelfie() bool {
+	if x != nil {
+		return x.DiscardSelfie
 	}
 	return false
 }
@@ -14258,7 +14290,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x9c\x06\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xec\x06\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -14280,7 +14312,9 @@ const file_command_proto_rawDesc = "" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12:\n" +
 	"\x06alerts\x18( \x03(\v2\".gatehouse.command.ScreeningRecordR\x06alerts\x127\n" +
 	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\x12'\n" +
-	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\"&\n" +
+	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\x12&\n" +
+	"\x0ediscard_frames\x18\x8c\x01 \x01(\bR\rdiscardFrames\x12&\n" +
+	"\x0ediscard_selfie\x18\x8d\x01 \x01(\bR\rdiscardSelfie\"&\n" +
 	"\bScreened\x12\x1a\n" +
 	"\bversions\x18\x01 \x03(\tR\bversions\"\xae\x02\n" +
 	"\x06Return\x12\x18\n" +
@@ -14767,7 +14801,8 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xd1\t\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xa1\n" +
+	"\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x18\n" +
@@ -14804,7 +14839,9 @@ const file_command_proto_rawDesc = "" +
 	"\aretakes\x18\x16 \x01(\bR\aretakes\x12\x16\n" +
 	"\x06branch\x18W \x01(\tR\x06branch\x12\x1c\n" +
 	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
-	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12\x18\n" +
+	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12&\n" +
+	"\x0ediscard_frames\x18\x8c\x01 \x01(\bR\rdiscardFrames\x12&\n" +
+	"\x0ediscard_selfie\x18\x8d\x01 \x01(\bR\rdiscardSelfie\x12\x18\n" +
 	"\aretaken\x18X \x01(\bR\aretaken\x12 \n" +
 	"\fin_review_ns\x18Y \x01(\x03R\n" +
 	"inReviewNs\x121\n" +

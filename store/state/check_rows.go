@@ -119,6 +119,8 @@ func (c *checker) checkSessions(tenant string) error {
 				"the session is collecting evidence without a deadline, or has a deadline but is not collecting"},
 			{s.State != Expired || len(s.Evidence) == 0 || row(deadlines, purgeDeadlineKey(s)) || mayLackDeadline(c, u, s.Id),
 				"the session has expired but its evidence has no deletion deadline"},
+			{!awaitsDiscard(s) || row(deadlines, discardDeadlineKey(s)) || mayLackDeadline(c, u, s.Id),
+				"the session is decided but the evidence to discard has no deletion deadline"},
 			{s.State != Erased || len(s.Evidence)+len(s.Metadata)+len(s.Expected) == 0, "the session was erased and has evidence or metadata"},
 			{s.State != Erased || s.Challenge == nil, "the session was erased and has a challenge"},
 			{isCollecting(s) || len(s.Challenge.GetRunning()) == 0, "the session is closed and has a running challenge"},
@@ -247,7 +249,7 @@ func (c *checker) checkDeadlines() error {
 		case parts[0] == deadlineLoadTest:
 			t := loadOrNil[command.Tenant](c, tenants, parts[1])
 			ok = t.GetTest() == LoadTestTenant
-		case parts[0] == deadlinePromote: // it does nothing if the session has changed
+		case parts[0] == deadlinePromote, parts[0] == deadlineDiscard: // they do nothing if the session has changed
 			ok = true
 		case s == nil:
 		case parts[0] == deadlineExpire:

@@ -155,6 +155,10 @@ func (g *generator) decideSession(s *command.Session) {
 	c := g.complete(s.Id, s.Attempt, outcome)
 	p := decoded[command.Complete](g.t, c)
 	p.Identity, p.Screened, p.KeepNs = []byte("sealed"), g.screened(), oneOf(g, 0, day)
+	p.DiscardFrames, p.DiscardSelfie = g.oneIn(5), g.oneIn(5)
+	if g.oneIn(5) {
+		p.Assurance, p.CloningExcluded, p.CloneSuspected = "chip", g.oneIn(2), g.oneIn(4)
+	}
 	switch {
 	case outcome == state.InReview:
 		p.Triage = &command.Triage{Priority: uint32(1 + g.r.IntN(4)), WithinNs: int64(time.Hour), Second: g.oneIn(3)}

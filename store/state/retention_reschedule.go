@@ -65,7 +65,7 @@ func (a *applier) resumeRescheduling(tenant, person string, cursor []byte) error
 	return nil
 }
 
-// restoreDeadlines restores the deadlines of an abandoned session's pictures and of an applicant's face. TICK
+// restoreDeadlines restores the deadlines of a session's pictures and of an applicant's face. TICK
 // drops them if they fall due while the data must be kept.
 func (a *applier) restoreDeadlines(s *command.Session) error {
 	renew := func(row []byte) {
@@ -76,6 +76,7 @@ func (a *applier) restoreDeadlines(s *command.Session) error {
 	if s.State == Expired && len(s.Evidence) > 0 {
 		renew(purgeDeadlineKey(s))
 	}
+	a.scheduleDiscard(s)
 	t, err := load[command.Template](a, templates, key(s.Tenant, s.Id))
 	if errors.Is(err, ErrNotFound) {
 		return nil

@@ -135,6 +135,7 @@ func (a *applier) saveSession(s *command.Session) error {
 	if a.corrected {
 		a.trackSimulatedReview(s)
 	}
+	a.scheduleDiscard(s)
 	return a.store(sessions, key(s.Tenant, s.Id), s)
 }
 
@@ -357,6 +358,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	a.countResult(s, p)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
+	s.DiscardFrames, s.DiscardSelfie = p.DiscardFrames, p.DiscardSelfie
 	s.Assurance, s.CloningExcluded = p.Assurance, p.CloningExcluded
 	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	if err := a.store(results, key(a.Tenant, s.Id), p.Result); err != nil {

@@ -121,7 +121,7 @@ func (a *applier) resumeDeletion(kind string, row []byte, tenant, subject string
 }
 
 func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) error {
-	if kind == deadlinePurge || kind == deadlineFace {
+	if kind == deadlinePurge || kind == deadlineFace || kind == deadlineDiscard {
 		u, err := load[command.Subject](a, subjects, key(s.Tenant, s.Subject))
 		if err != nil {
 			return corruptRowError(subjects, key(s.Tenant, s.Subject), err)
@@ -161,6 +161,10 @@ func (a *applier) runSessionDeadline(kind string, s *command.Session, n uint64) 
 		e.Action, e.Reason = string(audit.RetentionDelete), "session_abandoned"
 		e.Facts = map[string]string{"evidence": strconv.Itoa(len(s.Evidence))}
 		s.Evidence = nil
+	case kind == deadlineDiscard && awaitsDiscard(s):
+		if err := a.discardEvidence(s, e); err != nil {
+			return err
+		}
 	case kind == deadlineFace:
 		return a.expireApplicantFace(s, e)
 	case kind == deadlineCase:

@@ -41,6 +41,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if !m.standalone {
 		added.addSearch(l, r.TimingsMS["search"])
 		added.addReference(l)
+		added.simulateMatches(m.simulatedMatches)
 	}
 	r.Signals = m.policy.WithConnectorAnswers(added.signals, m.answers)
 	if slices.ContainsFunc(r.Signals, func(s engine.Signal) bool { return s.Name == ruleset.SameIdentity && s.Status == engine.Failed }) {

@@ -54,6 +54,7 @@ func (r *simulation) result() *Measurements {
 	m := r.buildResult()
 	m.result.Models = []Model{} // no model ran
 	m.result.Signals, m.result.Assurance = r.applyOverrides(m.result.Signals), PictureAssurance()
+	m.simulatedMatches = r.matches
 	return m
 }
 
@@ -74,7 +75,8 @@ type simulation struct {
 	copy       bool    // the selfie is a copy of the document
 	// overrides maps signals that replace measured ones to whether they pass.
 	overrides map[string]bool
-	hasBack   bool // a picture is in the slot for the back
+	matches   []string // the search signals that fail, whatever the galleries hold
+	hasBack   bool     // a picture is in the slot for the back
 }
 
 // applyOverrides replaces signals derived from the invented document with the overrides.
@@ -87,6 +89,14 @@ func (r *simulation) applyOverrides(signals []engine.Signal) []engine.Signal {
 		l.addFact(name, r.overrides[name], 0)
 	}
 	return l.signals
+}
+
+// simulateMatches makes the named search signals report one match.
+func (l *signalList) simulateMatches(names []string) {
+	for _, name := range names {
+		l.signals = slices.DeleteFunc(l.signals, func(s engine.Signal) bool { return s.Name == name })
+		l.addMeasured(name, 1, 0, false, 0).Note = "simulated by a specimen"
+	}
 }
 
 // removeMRZ removes the MRZ and everything that was read from it.
@@ -176,6 +186,10 @@ func (r *simulation) apply(s Specimen) error {
 		r.similarity = 0
 	case specimen.Review, "review.approved", "review.rejected":
 		r.similarity = min(r.similarity, (match.Review+match.Match)/2)
+	case "duplicate.face":
+		r.matches = append(r.matches, ruleset.Unique)
+	case "blocklist.face":
+		r.matches = append(r.matches, ruleset.NotListed)
 
 	case "document.blurred":
 		r.removeMRZ()

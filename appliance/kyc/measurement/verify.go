@@ -192,6 +192,8 @@ type Measurements struct {
 	answers []engine.Signal
 	// standalone is set if there is no gallery, so that the rules about it do not apply.
 	standalone bool
+	// simulatedMatches names the search signals that a test tenant's specimens make fail.
+	simulatedMatches []string
 }
 
 // WithPolicy returns a copy of m that is decided by a tenant's policy.

@@ -71,6 +71,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
 		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
 		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
+	cmd.DiscardFrames, cmd.DiscardSelfie = by.Settings.Discard.Frames, by.Settings.Discard.Selfie
 	if r.Assurance.Document != measurement.VisualCheck {
 		cmd.Assurance, cmd.CloningExcluded = r.Assurance.Document, r.Assurance.IsCloningExcluded()
 	}

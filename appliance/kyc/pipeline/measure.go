@@ -64,6 +64,9 @@ func (p *Pipeline) screen(ctx context.Context, v *verification, run *measurement
 	}
 	start := time.Now()
 	result, err := p.screening.Search(ctx, v.session.Tenant, v.session.Subject, holder...)
+	if err == nil && hasSpecimen(v.session, specimen.ScreeningAlert) && len(holder[0].Names) > 0 {
+		result = result.WithSimulatedAlert(v.session.Id, holder[0].Names[0])
+	}
 	if err == nil && result != nil {
 		err = p.store.State.View(func(v *state.View) error { result.Uncategorised = !v.SupportsHitCategories(); return nil })
 	}
@@ -76,6 +79,11 @@ const slowTime = 35 * time.Second
 
 // errSimulatedFailure is returned for the specimen that asks for an internal error.
 var errSimulatedFailure = errors.New("simulated failure requested by a specimen")
+
+// hasSpecimen reports whether one of a session's accepted pictures is the specimen of an outcome.
+func hasSpecimen(row *command.Session, outcome string) bool {
+	return slices.ContainsFunc(row.Evidence, func(e *command.Evidence) bool { return e.Refused == "" && e.Specimen == outcome })
+}
 
 // simulate invents the measurements that a session's specimens stand for. The other steps run as usual.
 func (p *Pipeline) simulate(verifier *measurement.Verifier, row *command.Session) (*measurement.Run, error) {
@@ -92,13 +100,10 @@ func (p *Pipeline) simulate(verifier *measurement.Verifier, row *command.Session
 		}
 		all = append(all, one)
 	}
-	has := func(name string) bool {
-		return slices.ContainsFunc(all, func(one measurement.Specimen) bool { return one.Name == name })
-	}
 	switch {
-	case has(specimen.Failed):
+	case hasSpecimen(row, specimen.Failed):
 		return nil, errSimulatedFailure
-	case has(specimen.Slow) && p.store.Now().Before(time.Unix(0, row.SubmittedNs).Add(slowTime)):
+	case hasSpecimen(row, specimen.Slow) && p.store.Now().Before(time.Unix(0, row.SubmittedNs).Add(slowTime)):
 		return nil, fmt.Errorf("%w: simulated delay requested by a specimen", jobs.ErrDeferred)
 	}
 	return verifier.Simulate(row.Id, all)

@@ -103,6 +103,11 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "screening/require_rationale", Label: "Rationale in the API", Inputs: toggle,
 			Help: "The API refuses a judgement of an alert without a rationale. The console always asks for one."},
 
+		{Section: "Data minimisation", Path: "discard/frames", Label: "Discard frames", Inputs: toggle,
+			Help: "Liveness frames are deleted once a session is approved or rejected, unless it is on hold."},
+		{Path: "discard/selfie", Label: "Discard the selfie", Inputs: toggle,
+			Help: "The same for the selfie and the frames. Nobody can look at the face again, and another face model needs a new selfie."},
+
 		{Section: "Four-eyes approval", Path: "changes/second_person", Label: "Approve every change", Inputs: toggle,
 			Help: "A second person must approve each change of the rules or the settings."},
 		{Path: "four_eyes/cooling_off_hours", Label: "Cooling-off period", Inputs: period(state.MinCoolingOffHours, "hours"),

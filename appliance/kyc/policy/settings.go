@@ -57,6 +57,11 @@ type Settings struct {
 			Second   bool `json:"second_person"`
 		} `json:"reasons"`
 	} `json:"review"`
+	// Discard names the pictures that are deleted once a session is approved or rejected.
+	Discard struct {
+		Frames bool `json:"frames"`
+		Selfie bool `json:"selfie"` // and the frames; the template stays
+	} `json:"discard"`
 	Screening struct {
 		// Days is the age at which a list that was not updated is treated as missing; 0 means the default.
 		Days int `json:"unavailable_after_days"`

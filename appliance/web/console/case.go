@@ -44,7 +44,7 @@ func (v *requestContext) casePage(c *review.Case) (*ui.Case, error) {
 	if err := v.addAssignees(p, c); err != nil {
 		return nil, err
 	}
-	mayBlock := v.mayOpen("blockFace") && hasEvidence(s.Session, state.SlotSelfie)
+	mayBlock := v.mayOpen("blockFace") && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
 	switch {
 	case c.Claimed() && c.Holder.Id == v.who.Client:
 		p.Lease, p.Second = time.Unix(0, c.LeaseNs).Sub(v.Now()), c.Voted

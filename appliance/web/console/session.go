@@ -37,7 +37,7 @@ func (v *requestContext) showSession() error {
 	}
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
 	p.Erased = s.State == state.Erased
-	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && hasEvidence(s.Session, state.SlotSelfie)
+	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
 	for _, one := range s.Votes {
 		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason)}
 		if session.IsStaff(v.who) {
