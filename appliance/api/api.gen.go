@@ -64,6 +64,42 @@ func (e AuthorityPhase) Valid() bool {
 	}
 }
 
+// Defines values for CaptureStep.
+const (
+	CaptureStepChecking      CaptureStep = "checking"
+	CaptureStepConsent       CaptureStep = "consent"
+	CaptureStepDocumentBack  CaptureStep = "document_back"
+	CaptureStepDocumentFront CaptureStep = "document_front"
+	CaptureStepDone          CaptureStep = "done"
+	CaptureStepSelfie        CaptureStep = "selfie"
+	CaptureStepStaff         CaptureStep = "staff"
+	CaptureStepSubmit        CaptureStep = "submit"
+)
+
+// Valid indicates whether the value is a known member of the CaptureStep enum.
+func (e CaptureStep) Valid() bool {
+	switch e {
+	case CaptureStepChecking:
+		return true
+	case CaptureStepConsent:
+		return true
+	case CaptureStepDocumentBack:
+		return true
+	case CaptureStepDocumentFront:
+		return true
+	case CaptureStepDone:
+		return true
+	case CaptureStepSelfie:
+		return true
+	case CaptureStepStaff:
+		return true
+	case CaptureStepSubmit:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for CaseAction.
 const (
 	CaseActionDecide   CaseAction = "decide"
@@ -1083,11 +1119,12 @@ func (e WebhookCause) Valid() bool {
 
 // Defines values for WebhookEvent.
 const (
-	WebhookEventSessionDecided  WebhookEvent = "session.decided"
-	WebhookEventSessionErased   WebhookEvent = "session.erased"
-	WebhookEventSessionExpired  WebhookEvent = "session.expired"
-	WebhookEventSessionFailed   WebhookEvent = "session.failed"
-	WebhookEventSessionReturned WebhookEvent = "session.returned"
+	WebhookEventSessionDecided    WebhookEvent = "session.decided"
+	WebhookEventSessionErased     WebhookEvent = "session.erased"
+	WebhookEventSessionExpired    WebhookEvent = "session.expired"
+	WebhookEventSessionFailed     WebhookEvent = "session.failed"
+	WebhookEventSessionReturned   WebhookEvent = "session.returned"
+	WebhookEventSessionStaffAsked WebhookEvent = "session.staff_asked"
 )
 
 // Valid indicates whether the value is a known member of the WebhookEvent enum.
@@ -1102,6 +1139,8 @@ func (e WebhookEvent) Valid() bool {
 	case WebhookEventSessionFailed:
 		return true
 	case WebhookEventSessionReturned:
+		return true
+	case WebhookEventSessionStaffAsked:
 		return true
 	default:
 		return false
@@ -1411,6 +1450,39 @@ type BranchRequest struct {
 	// Branch The empty label removes the branch
 	Branch string `json:"branch"`
 }
+
+// CaptureLink Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser
+type CaptureLink struct {
+	ExpiresAt time.Time `json:"expires_at"`
+
+	// QrPng The URL as a QR code: a PNG file in base64
+	QrPng string `json:"qr_png"`
+	Url   string `json:"url"`
+}
+
+// CaptureProgress How far the customer has come. Present if the session ever had a capture link
+type CaptureProgress struct {
+	Consented     bool      `json:"consented"`
+	LinkExpiresAt time.Time `json:"link_expires_at"`
+
+	// StaffAskedAt Since when the customer has waited for staff
+	StaffAskedAt *time.Time `json:"staff_asked_at,omitempty"`
+
+	// StartedAt When the newest link was used. Absent until then
+	StartedAt *time.Time `json:"started_at,omitempty"`
+
+	// Step `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff
+	Step CaptureStep `json:"step"`
+}
+
+// CaptureRequest Asks for a capture link
+type CaptureRequest struct {
+	// ExpiresIn Seconds within which the customer must start; 900 by default
+	ExpiresIn *int `json:"expires_in,omitempty"`
+}
+
+// CaptureStep `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff
+type CaptureStep string
 
 // Case defines model for Case.
 type Case struct {
@@ -3688,6 +3760,12 @@ type Session struct {
 	Audit       *LogHead   `json:"audit,omitempty"`
 	CancelledAt *time.Time `json:"cancelled_at,omitempty"`
 
+	// Capture How far the customer has come. Present if the session ever had a capture link
+	Capture *CaptureProgress `json:"capture,omitempty"`
+
+	// CaptureLink Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser
+	CaptureLink *CaptureLink `json:"capture_link,omitempty"`
+
 	// Case The case of a session that people must decide. Absent in lists
 	Case *string `json:"case,omitempty"`
 
@@ -3754,9 +3832,11 @@ type SessionOrder string
 // SessionPriority Interactive sessions are processed first
 type SessionPriority string
 
-// SessionRequest defines model for SessionRequest.
+// SessionRequest `consent` is required unless there is `capture`; the customer then consents on the capture page
 type SessionRequest struct {
-	Consent Consent `json:"consent"`
+	// Capture Asks for a capture link
+	Capture *CaptureRequest `json:"capture,omitempty"`
+	Consent Consent         `json:"consent,omitempty,omitzero"`
 
 	// Expected Whom you expect the document to name; a mismatch goes to review. Stored encrypted, and erased with the person
 	Expected *ExpectedIdentity `json:"expected,omitempty"`
@@ -4425,11 +4505,13 @@ type Users struct {
 // VerificationForm defines model for VerificationForm.
 type VerificationForm struct {
 	// Chip EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together
-	Chip          *[][]byte      `json:"chip,omitempty"`
-	DocumentBack  *[]byte        `json:"document_back,omitempty"`
-	DocumentFront []byte         `json:"document_front"`
-	Selfie        []byte         `json:"selfie"`
-	Session       SessionRequest `json:"session"`
+	Chip          *[][]byte `json:"chip,omitempty"`
+	DocumentBack  *[]byte   `json:"document_back,omitempty"`
+	DocumentFront []byte    `json:"document_front"`
+	Selfie        []byte    `json:"selfie"`
+
+	// Session `consent` is required unless there is `capture`; the customer then consents on the capture page
+	Session SessionRequest `json:"session"`
 }
 
 // WaitUntil defines model for WaitUntil.
@@ -5054,6 +5136,11 @@ type GetSessionParams struct {
 	IfNoneMatch *string `json:"If-None-Match,omitempty"`
 }
 
+// IssueCaptureLinkParams defines parameters for IssueCaptureLink.
+type IssueCaptureLinkParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // GetChipParams defines parameters for GetChip.
 type GetChipParams struct {
 	// Evidence Id of a reading that an earlier decision was based on (default: the current one)
@@ -5061,6 +5148,11 @@ type GetChipParams struct {
 
 	// Purpose Why the personal data is needed; recorded in the audit log
 	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// RecordConsentParams defines parameters for RecordConsent.
+type RecordConsentParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
 // StreamSessionParams defines parameters for StreamSession.
@@ -5388,8 +5480,14 @@ type AddSlotJSONRequestBody = SlotRequest
 // CreateSessionJSONRequestBody defines body for CreateSession for application/json ContentType.
 type CreateSessionJSONRequestBody = SessionRequest
 
+// IssueCaptureLinkJSONRequestBody defines body for IssueCaptureLink for application/json ContentType.
+type IssueCaptureLinkJSONRequestBody = CaptureRequest
+
 // PutChipMultipartRequestBody defines body for PutChip for multipart/form-data ContentType.
 type PutChipMultipartRequestBody = ChipForm
+
+// RecordConsentJSONRequestBody defines body for RecordConsent for application/json ContentType.
+type RecordConsentJSONRequestBody = Consent
 
 // ChangeSettingsJSONRequestBody defines body for ChangeSettings for application/json ContentType.
 type ChangeSettingsJSONRequestBody = PolicyRequest

@@ -1993,6 +1993,9 @@ paths:
         minutes later. A session that is returned because it needs another picture
         gets another 30 minutes. Sessions that are not submitted in time are deleted a
         day later.
+
+        With `capture`, the answer has a link with which the customer takes the pictures on
+        their own device. The session then stays open as long as the link is valid or in use.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
@@ -2008,6 +2011,7 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
@@ -2124,6 +2128,70 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/capture-link:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: issueCaptureLink
+      x-roles: [operator]
+      x-audit: session.link.issue
+      x-client: IssueCaptureLink
+      tags: [sessions]
+      summary: Issue a link with which the customer takes the pictures
+      description: |
+        The session must still accept evidence. Its earlier link stops working, also in a
+        browser that has opened it; the consent and the pictures are kept.
+      parameters: [{$ref: "#/components/parameters/SessionID"}, {$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CaptureRequest"}
+            example: {expires_in: 900}
+      responses:
+        "201": {description: Issued, content: {application/json: {schema: {$ref: "#/components/schemas/CaptureLink"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/consent:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}]
+    post:
+      operationId: recordConsent
+      x-roles: [operator]
+      x-audit: consent.record
+      x-client: RecordConsent
+      tags: [sessions]
+      summary: Record the consent of a session that was created without one
+      description: |
+        For staff who take over from a customer who has not consented on the capture page.
+        Has no effect if the session has a consent.
+      parameters: [{$ref: "#/components/parameters/SessionID"}, {$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Consent"}
+            example: {text_version: "2026-03", given_at: "2026-03-02T09:00:00Z", channel: branch}
+      responses:
+        "200": {description: The session, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/chip:
@@ -4920,7 +4988,7 @@ components:
         text_version: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"}
         given_at: {type: string, format: date-time}
         channel: {$ref: "#/components/schemas/ConsentChannel"}
-    WebhookEvent: {type: string, enum: [session.decided, session.returned, session.failed, session.expired, session.erased]}
+    WebhookEvent: {type: string, enum: [session.decided, session.returned, session.failed, session.expired, session.erased, session.staff_asked]}
     WebhookRequest:
       type: object
       additionalProperties: false
@@ -5153,14 +5221,44 @@ components:
         bytes: {type: integer, format: int64, description: Stored evidence}
         faces: {type: integer, format: int64, description: Customers in the face gallery. Absent while it is loaded}
         quota: {$ref: "#/components/schemas/Quota"}
+    CaptureRequest:
+      type: object
+      description: Asks for a capture link
+      additionalProperties: false
+      properties:
+        expires_in: {type: integer, minimum: 60, maximum: 86400, description: "Seconds within which the customer must start; 900 by default"}
+    CaptureLink:
+      type: object
+      description: Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser
+      required: [url, expires_at, qr_png]
+      properties:
+        url: {type: string}
+        expires_at: {type: string, format: date-time}
+        qr_png: {type: string, description: "The URL as a QR code: a PNG file in base64"}
+    CaptureStep:
+      type: string
+      description: "`submit` includes the challenge. `staff` means that the customer has stopped and asks for staff"
+      enum: [consent, document_front, document_back, selfie, submit, checking, done, staff]
+    CaptureProgress:
+      type: object
+      description: How far the customer has come. Present if the session ever had a capture link
+      required: [step, consented, link_expires_at]
+      properties:
+        step: {$ref: "#/components/schemas/CaptureStep"}
+        consented: {type: boolean}
+        link_expires_at: {type: string, format: date-time}
+        started_at: {type: string, format: date-time, description: When the newest link was used. Absent until then}
+        staff_asked_at: {type: string, format: date-time, description: Since when the customer has waited for staff}
     SessionRequest:
       type: object
-      required: [kind, consent]
+      description: "`consent` is required unless there is `capture`; the customer then consents on the capture page"
+      required: [kind]
       additionalProperties: false
       properties:
         kind: {$ref: "#/components/schemas/SessionKind"}
         subject_ref: {type: string, minLength: 1, maxLength: 256, description: "Your reference for the person; stored encrypted, and looked up by a keyed hash, in Unicode's composed form and without outer white space. Without it, a returning customer is recognised only if both the face and the document are the same"}
         consent: {$ref: "#/components/schemas/Consent"}
+        capture: {$ref: "#/components/schemas/CaptureRequest"}
         priority: {$ref: "#/components/schemas/SessionPriority"}
         metadata: {$ref: "#/components/schemas/Metadata"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
@@ -5180,6 +5278,8 @@ components:
         cancelled_at: {type: string, format: date-time}
         evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
         chip: {$ref: "#/components/schemas/Chip"}
+        capture: {$ref: "#/components/schemas/CaptureProgress"}
+        capture_link: {$ref: "#/components/schemas/CaptureLink"}
         chip_nonce:
           type: string
           description: >-

@@ -182,12 +182,12 @@ const (
 	SessionExpire        Action = "session.expire"
 	SessionExport        Action = "session.export"
 	SessionFail          Action = "session.fail"
-	SessionReassign      Action = "session.reassign"
-	SessionRetry         Action = "session.retry"
-	SessionReturn        Action = "session.return"
 	SessionLinkIssue     Action = "session.link.issue"
 	SessionLinkRedeem    Action = "session.link.redeem"
 	SessionNoBack        Action = "session.no_back"
+	SessionReassign      Action = "session.reassign"
+	SessionRetry         Action = "session.retry"
+	SessionReturn        Action = "session.return"
 	SessionStaffAsk      Action = "session.staff.ask"
 	SessionStaffWithdraw Action = "session.staff.withdraw"
 	SessionSubmit        Action = "session.submit"
@@ -380,12 +380,12 @@ var actionDescriptions = []actionDescription{
 	{action: SessionExpire, text: "a verification was not submitted in time"},
 	{action: SessionExport, text: "a list of sessions with names was exported", since: 5, category: CategoryAccess},
 	{action: SessionFail, text: "a verification ended without a decision"},
-	{action: SessionReassign, text: "a verification that had not failed was reassigned to another node"},
-	{action: SessionRetry, text: "a verification was given to another worker"},
-	{action: SessionReturn, text: "a verification waits for better evidence"},
 	{action: SessionLinkIssue, text: "a capture link was issued", since: 5},
 	{action: SessionLinkRedeem, text: "a customer began to use a capture link", since: 5},
 	{action: SessionNoBack, text: "a customer said that the document has no back", since: 5},
+	{action: SessionReassign, text: "a verification that had not failed was reassigned to another node"},
+	{action: SessionRetry, text: "a verification was given to another worker"},
+	{action: SessionReturn, text: "a verification waits for better evidence"},
 	{action: SessionStaffAsk, text: "a customer asked for staff", since: 5},
 	{action: SessionStaffWithdraw, text: "a customer went on without staff", since: 5},
 	{action: SessionSubmit, text: "a verification was submitted"},

@@ -33,7 +33,7 @@ func (s *Service) Consent(ctx context.Context, c Caller, language, version, chan
 	consent := &command.Consent{TextVersion: version, GivenAtNs: s.store.Now().UnixNano(), Channel: channel}
 	e := session.ConsentEvent(c.Caller, c.Session, consent)
 	e.Facts["language"], e.Facts["text_sha256"] = b.Consent.Language, b.Consent.hash()
-	return s.explain(c, s.change(ctx, c.Caller, &command.ChangeTicket{Session: c.Session, Consent: consent}, e))
+	return s.change(ctx, c, &command.ChangeTicket{Consent: consent}, e)
 }
 
 // Put stores a picture, or the document's chip, in the caller's session. View then says whether it must be taken again.
@@ -78,8 +78,13 @@ func (s *Service) Resume(ctx context.Context, c Caller) error {
 }
 
 func (s *Service) choose(ctx context.Context, c Caller, p *command.ChangeTicket, action audit.Action) error {
+	return s.change(ctx, c, p, proposal.Event(c.Caller, action, "session", c.Session))
+}
+
+func (s *Service) change(ctx context.Context, c Caller, p *command.ChangeTicket, e *command.Event) error {
 	p.Session = c.Session
-	return s.explain(c, s.change(ctx, c.Caller, p, proposal.Event(c.Caller, action, "session", c.Session)))
+	_, err := s.store.Propose(ctx, c.Caller, command.Type_CHANGE_TICKET, p, nil, e)
+	return s.explain(c, err)
 }
 
 // Submit sends the session to verification. It does nothing if that has happened already, as after a double tap or in

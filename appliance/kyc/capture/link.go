@@ -92,6 +92,9 @@ func (s *Service) Issue(ctx context.Context, c access.Caller, id string, life ti
 	if _, err := s.sessions.Get(ctx, c, id); err != nil {
 		return nil, err
 	}
+	if err := s.sessions.CheckNotErased(ctx, c, id); err != nil {
+		return nil, err
+	}
 	_, err = s.store.Propose(ctx, c, command.Type_ISSUE_LINK, &command.IssueLink{Session: id, Link: t.Link, UntilNs: t.LinkUntilNs}, idem,
 		session.LinkEvent(c, id, t.Link, t.LinkUntilNs))
 	if isKind(err, problem.SessionClosed) {
@@ -128,15 +131,15 @@ func (s *Service) Move(ctx context.Context, c Caller) (*Link, error) {
 
 // RecordConsent records a consent that staff have obtained, for a session that was created without one. An earlier
 // consent stays.
-func (s *Service) RecordConsent(ctx context.Context, c access.Caller, id string, consent *command.Consent) error {
-	x, err := s.sessions.Get(ctx, c, id)
-	if err != nil || x.Consent != nil && x.State != state.Erased {
+func (s *Service) RecordConsent(ctx context.Context, c access.Caller, id string, consent *command.Consent, idem *proposal.Idempotency) error {
+	if err := s.sessions.CheckNotErased(ctx, c, id); err != nil {
 		return err
 	}
-	return s.change(ctx, c, &command.ChangeTicket{Session: id, Consent: consent}, session.ConsentEvent(c, id, consent))
-}
-
-func (s *Service) change(ctx context.Context, c access.Caller, p *command.ChangeTicket, e *command.Event) error {
-	_, err := s.store.Propose(ctx, c, command.Type_CHANGE_TICKET, p, nil, e)
+	x, err := s.sessions.Get(ctx, c, id)
+	if err != nil || x.Ticket == nil || x.Consent != nil && !isOpen(x.Session) {
+		return err
+	}
+	_, err = s.store.Propose(ctx, c, command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: id, Consent: consent}, idem,
+		session.ConsentEvent(c, id, consent))
 	return err
 }

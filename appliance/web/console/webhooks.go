@@ -78,7 +78,8 @@ func (v *requestContext) webhookView(w *webhook.Webhook) ui.Webhook {
 func webhookForm(address string, types []string) ui.WebhookForm {
 	f := ui.WebhookForm{URL: address}
 	texts := map[string]string{state.EventDecided: "A verification is decided", state.EventReturned: "Another picture is needed",
-		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased"}
+		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased",
+		state.EventStaffAsked: "A customer asks for staff"}
 	for _, t := range state.WebhookEventTypes() {
 		f.Events = append(f.Events, ui.Option{Value: t, Text: cmp.Or(texts[t], t), Chosen: slices.Contains(types, t)})
 	}

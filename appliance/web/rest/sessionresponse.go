@@ -76,6 +76,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		out.Evidence = append(out.Evidence, evidenceResponse(e))
 	}
 	addChip(&out, x.Session)
+	out.Capture = captureProgress(x.Session)
 	if again := session.Retakes(x.Session); len(again) > 0 {
 		out.Retakes = &[]api.Retake{}
 		for _, one := range again {

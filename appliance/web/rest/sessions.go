@@ -45,6 +45,9 @@ func (s *Server) CreateSession(w http.ResponseWriter, r *http.Request, params ap
 			return err
 		}
 		req.Retakes = UsesCurrentVersion(r)
+		if in.Capture != nil {
+			return s.createWithLink(w, r, c, req, *in.Capture, idem)
+		}
 		made, err := s.Sessions.Create(r.Context(), c, req, idem)
 		if err != nil {
 			return err
@@ -67,14 +70,14 @@ func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request,
 		return bad("kind", "kind must be identity")
 	case in.Priority != nil && !in.Priority.Valid():
 		return bad("priority", "priority must be interactive or batch")
-	case !textVersionPattern.MatchString(in.Consent.TextVersion):
-		return bad("consent.text_version", "text_version must have 1 to 64 characters: letters, digits, '.', '_' or '-'")
-	case !in.Consent.Channel.Valid():
-		return bad("consent.channel", "channel must be branch, web, app, phone or paper")
-	case in.Consent.GivenAt.After(now.Add(5 * time.Minute)):
-		return bad("consent.given_at", "given_at is in the future")
-	case in.Consent.GivenAt.Year() < 2000:
-		return bad("consent.given_at", "given_at is too far in the past")
+	case in.Consent == api.Consent{} && in.Capture == nil:
+		return out, problem.New(problem.Malformed, "consent is missing").WithField("consent").
+			WithAdvice("send the consent, or ask for a capture link, on whose page the customer consents")
+	case in.Consent != api.Consent{}:
+		var err error
+		if out.Consent, err = parseConsent(in.Consent, "consent.", now); err != nil {
+			return out, err
+		}
 	}
 	if in.SubjectRef != nil {
 		if n := utf8.RuneCountInString(*in.SubjectRef); n == 0 || n > 256 {
@@ -110,8 +113,25 @@ func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request,
 			out.Expected.Birth = *e.BirthDate
 		}
 	}
-	out.Consent = &command.Consent{TextVersion: in.Consent.TextVersion, GivenAtNs: in.Consent.GivenAt.UnixNano(), Channel: string(in.Consent.Channel)}
 	return out, nil
+}
+
+// parseConsent validates and converts a consent. prefix precedes the names of its fields in a problem.
+func parseConsent(in api.Consent, prefix string, now time.Time) (*command.Consent, error) {
+	bad := func(field, detail string) (*command.Consent, error) {
+		return nil, problem.New(problem.BadValue, "%s", detail).WithField(prefix + field)
+	}
+	switch {
+	case !textVersionPattern.MatchString(in.TextVersion):
+		return bad("text_version", "text_version must have 1 to 64 characters: letters, digits, '.', '_' or '-'")
+	case !in.Channel.Valid():
+		return bad("channel", "channel must be branch, web, app, phone or paper")
+	case in.GivenAt.After(now.Add(5 * time.Minute)):
+		return bad("given_at", "given_at is in the future")
+	case in.GivenAt.Year() < 2000:
+		return bad("given_at", "given_at is too far in the past")
+	}
+	return &command.Consent{TextVersion: in.TextVersion, GivenAtNs: in.GivenAt.UnixNano(), Channel: string(in.Channel)}, nil
 }
 
 func (s *Server) ListSessions(w http.ResponseWriter, r *http.Request, params api.ListSessionsParams) {

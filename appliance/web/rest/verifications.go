@@ -113,6 +113,10 @@ func (s *Server) createFormSession(r *http.Request, c access.Caller, key *api.Id
 	if err := decodeStrict(b, &in); err != nil {
 		return "", false, err
 	}
+	if in.Capture != nil {
+		return "", false, problem.New(problem.BadValue, "a verification that brings its pictures gets no capture link").WithField("capture").
+			WithAdvice("leave capture out, or use POST /v1/sessions")
+	}
 	req, err := ParseSessionRequest(in, s.Now())
 	if err != nil {
 		return "", false, err

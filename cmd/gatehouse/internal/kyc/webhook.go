@@ -24,7 +24,7 @@ A request contains ids, the state and the outcome, but no personal data. The rec
 fetches any other data with its own credential.
 
 Events: session.decided, session.returned (another picture is needed), session.failed,
-session.expired, session.erased. Without --event, all are sent.
+session.expired, session.erased, session.staff_asked. Without --event, all are sent.
 
 The receiver must respond with a status from 200 to 299 within ten seconds. Otherwise
 the event is retried after 1 s, 5 s, 30 s, 5 min and 30 min, then every hour for a day.
