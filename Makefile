@@ -45,7 +45,7 @@ NFPM        := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 run: gatehouse
 	@sh cmd/run.sh
 
-gatehouse: $(SOURCES) assets.lock $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.*) build/assets/sums.json | deps assets
+gatehouse: $(SOURCES) assets.lock $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.* ui/capture/*.css ui/capture/*.js ui/capture/page/* ui/capture/language/*) build/assets/sums.json | deps assets
 	go build -trimpath -ldflags='-s -w' -o $@ ./cmd/gatehouse
 	@./$@ version
 
@@ -133,9 +133,10 @@ generate:
 	go run ./cmd/generate/routes
 	go run ./cmd/generate/page
 	go run $(ESBUILD) ui/script/console.ts --bundle --minify --format=esm --target=es2022 --log-level=warning --outfile=ui/console.js
+	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=ui/capture/worker.js
 
-GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/worker.js
+GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }

@@ -1,0 +1,118 @@
+package capture
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"html/template"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// maxLabel is the longest consent text that serves as the label of the checkbox. A longer one stands above it.
+const maxLabel = 240
+
+// data is what the templates see: a view, and the methods that derive the rest from it.
+type data struct {
+	View
+	Content template.HTML // the state's markup, for the shell
+	texts   texts
+	names   map[string]string
+}
+
+// T returns a text, with the arguments in place of {1} and {2}.
+func (d *data) T(key string, args ...any) (string, error) {
+	text, found := d.texts[key]
+	if !found {
+		return "", fmt.Errorf("there is no text %q", key)
+	}
+	for i, a := range args {
+		text = strings.ReplaceAll(text, fmt.Sprintf("{%d}", i+1), fmt.Sprint(a))
+	}
+	return text, nil
+}
+
+// ScriptTexts returns the texts that the script shows, as JSON.
+func (d *data) ScriptTexts() (string, error) {
+	some := maps.Clone(d.texts)
+	maps.DeleteFunc(some, func(key, _ string) bool {
+		group, _, _ := strings.Cut(key, ".")
+		return !slices.Contains([]string{"advice", "camera", "instruction", "problem", "status"}, group)
+	})
+	b, err := json.Marshal(some)
+	return string(b), err
+}
+
+// Asset returns the URL of an embedded file.
+func (d *data) Asset(file string) string { return d.Root + "assets/" + d.names[file] }
+
+// BrandSheet returns the URL of the style sheet with the tenant's colour.
+func (d *data) BrandSheet() string { return d.Root + "assets/" + d.Brand.sheetName() }
+
+// Direction returns the direction of the language's script.
+func (d *data) Direction() string {
+	if d.Language == "ar" {
+		return "rtl"
+	}
+	return "ltr"
+}
+
+// Languages returns the languages on offer.
+func (d *data) Languages() []language { return languages() }
+
+// IsStep reports whether the customer is in the middle of the flow, where help is on offer.
+func (d *data) IsStep() bool {
+	return slices.Contains([]State{Consent, Front, Back, Selfie, Challenge, Ready}, d.State)
+}
+
+// BackLink returns the target of the Back button, or nothing.
+func (d *data) BackLink() string {
+	if d.State == Help || d.State == Device || d.State == Staff {
+		return d.Links.Page
+	}
+	return d.Links.Previous
+}
+
+// progress tells for each part of the flow whether the customer has reached it.
+type progress struct {
+	Reached []bool
+	Current int // counted from 1
+}
+
+// Progress returns how far the customer has come, or nil outside the flow.
+func (d *data) Progress() *progress {
+	if !d.IsStep() {
+		return nil
+	}
+	p, isPast := &progress{}, false
+	for _, part := range []struct{ exists, isCurrent bool }{
+		{true, d.State == Consent},
+		{d.HasDocument, d.State == Front || d.State == Back},
+		{d.HasSelfie, d.State == Selfie},
+		{d.HasChallenge, d.State == Challenge},
+	} {
+		if !part.exists && !part.isCurrent {
+			continue
+		}
+		p.Reached = append(p.Reached, !isPast)
+		if !isPast {
+			p.Current++
+		}
+		isPast = isPast || part.isCurrent
+	}
+	return p
+}
+
+// HasLongTerms reports whether the consent text needs a block of its own.
+func (d *data) HasLongTerms() bool { return utf8.RuneCountInString(d.Terms.Text) > maxLabel }
+
+// QR returns the QR code of the link for another device as a URL.
+func (d *data) QR() template.URL {
+	return template.URL("data:image/png;base64," + base64.StdEncoding.EncodeToString(d.Move.QR))
+}
+
+// Minutes returns a duration in whole minutes, at least one.
+func (d *data) Minutes(t time.Duration) int { return max(1, int(t.Round(time.Minute).Minutes())) }

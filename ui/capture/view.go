@@ -1,0 +1,112 @@
+package capture
+
+import "time"
+
+// State names what the page shows. It is also the name of the state's template.
+type State string
+
+// The steps, in the order in which a customer meets them.
+const (
+	Start     State = "start" // the link was opened but not redeemed; it offers the languages
+	Consent   State = "consent"
+	Front     State = "document_front"
+	Back      State = "document_back"
+	Selfie    State = "selfie"
+	Challenge State = "challenge"
+	Ready     State = "ready" // everything is there and can be sent
+	Checking  State = "checking"
+	Done      State = "done"
+)
+
+// The ways out of a step.
+const (
+	Help       State = "help"
+	Device     State = "device" // offers a link for another device, or shows it if View.Move is set
+	Staff      State = "staff"  // offers to ask the staff
+	StaffAsked State = "staff_asked"
+)
+
+// The states in which this browser cannot continue.
+const (
+	Expired     State = "expired" // the link or the token is unknown or too old
+	Used        State = "used"    // another browser redeemed the link
+	Moved       State = "moved"   // the customer continued on another device
+	Cancelled   State = "cancelled"
+	Unavailable State = "unavailable" // worth another try
+	NoCookie    State = "no_cookie"   // the browser did not keep the token
+)
+
+// States returns every state.
+func States() []State {
+	return []State{Start, Consent, Front, Back, Selfie, Challenge, Ready, Checking, Done, Help, Device, Staff, StaffAsked,
+		Expired, Used, Moved, Cancelled, Unavailable, NoCookie}
+}
+
+// Problem names a request that the customer can correct. The page says it in the customer's language.
+type Problem string
+
+// The problems that the page can explain.
+const (
+	NoConsent  Problem = "no_consent"  // the box was not ticked
+	NoFile     Problem = "no_file"     // the form had no picture
+	TooLarge   Problem = "too_large"   // the file exceeds a limit
+	NotPicture Problem = "not_picture" // the file cannot be read
+	Busy       Problem = "busy"        // a rate limit or an overload; the same request will work later
+	Stale      Problem = "stale"       // the session has moved on, as in a second tab
+)
+
+// View is the data of one page. Only State and Root are always needed.
+type View struct {
+	State    State
+	Root     string // the URL of /capture/, with its final slash; assets lie below it
+	Language string // one of Languages; anything else is English
+	Brand    Brand
+	Links    Links
+
+	// The steps that this kind of session has.
+	HasDocument, HasSelfie, HasChallenge bool
+
+	Terms   Terms
+	Problem Problem
+	Advice  string        // why this step's picture must be taken again, in Language
+	Taken   bool          // this step already has a picture, which the customer may keep
+	Tries   int           // attempts at the challenge that did not succeed
+	Move    *Move         // the link for another device, in the response that issues it
+	Expires time.Duration // until the token expires unless it is used; 0 if there is none
+}
+
+// Terms is what the customer consents to.
+type Terms struct {
+	Text    string // the tenant's; if empty, the built-in text
+	Version string // sent back in the field "version"
+}
+
+// Move is a link for another device.
+type Move struct {
+	URL     string
+	QR      []byte // PNG
+	Expires time.Duration
+}
+
+// Links holds the URLs that a page may use. The page does not offer an action whose URL is empty.
+type Links struct {
+	// Page shows the current state. The page adds the query parameters "show" (Help, Device or Staff), "step" and "lang".
+	Page string
+	// Previous shows the step before this one.
+	Previous string
+
+	// The remaining URLs take a POST of a form, and redirect.
+	Start   string // with "lang"
+	Consent string // with "agree" and "version"
+	Upload  string // this step's picture, as the file "file" of a multipart form
+	Skip    string // continues without this step: the document has no back, or the challenge is impossible
+	Submit  string
+	Move    string // answers with Device and View.Move instead of redirecting
+	Staff   string
+	Resume  string // continues alone after the staff was asked
+	Extend  string // gives more time
+
+	// Only the script uses these.
+	Challenge string // starts an attempt
+	Model     string // the face detector's weights
+}
