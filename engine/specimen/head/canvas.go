@@ -34,11 +34,15 @@ func (c *canvas) fill(t *texture, x, y, scale float64, shade vector) {
 	first, step := int((-x*scale-t.left)*t.density*fine), int(scale*t.density*fine)
 	line := make([]uint32, t.width)
 	for j := range c.height {
+		row := c.pix[j*c.width:][:c.width]
+		if j%2 == 1 { // the room is out of focus
+			copy(row, c.pix[(j-1)*c.width:])
+			continue
+		}
 		v := int(((float64(j)-y)*scale - t.top) * t.density * 256)
 		for i := range line {
 			line[i] = shaded.sample(i<<8, v)
 		}
-		row := c.pix[j*c.width:][:c.width]
 		for i := range row {
 			u := min(max((first+i*step)>>8, 0), (t.width-1)<<8-1)
 			row[i] = blend(line[u>>8], line[u>>8+1], uint32(u&255))
@@ -124,20 +128,24 @@ func (c *canvas) develop(camera Camera) *picture.Picture {
 		soften(soft, c.pix, 1, share)
 		soften(c.pix, soft, c.width, share)
 	}
-	r := rand.NewPCG(camera.Seed, 1)
-	var noise [1 << 10]int32
-	for i, normal := 0, rand.New(r); i < len(noise); i += 2 {
-		noise[i] = int32(math.Round(normal.NormFloat64() * camera.Noise / math.Sqrt2))
-		noise[i+1] = -noise[i] // so that noise changes no mean
+	// Drawing noise for every pixel would dominate the run time, so each row takes its own stretch of one strip.
+	r := rand.New(rand.NewPCG(camera.Seed, 1))
+	strip := make([][3]int32, 8*c.width)
+	for i := range strip {
+		common := r.NormFloat64() // half of the power, as after demosaicing
+		for k := range strip[i] {
+			strip[i][k] = int32(math.Round((common + r.NormFloat64()) * camera.Noise / math.Sqrt2))
+		}
 	}
 	out := picture.New(c.width, c.height)
-	for i, p := range c.pix {
-		// Half of the noise's power is common to the channels, as after demosaicing.
-		draw := r.Uint64()
-		common, px := noise[draw&1023], out.Pix[3*i:][:3]
-		px[0] = uint8(min(max(int32(p&255)+common+noise[draw>>10&1023], 0), 255))
-		px[1] = uint8(min(max(int32(p>>8&255)+common+noise[draw>>20&1023], 0), 255))
-		px[2] = uint8(min(max(int32(p>>16&255)+common+noise[draw>>30&1023], 0), 255))
+	for j := range c.height {
+		noise, row := strip[r.IntN(len(strip)-c.width):][:c.width], out.Pix[3*j*c.width:]
+		for i, p := range c.pix[j*c.width:][:c.width] {
+			px := row[3*i : 3*i+3]
+			px[0] = uint8(min(max(int32(p&255)+noise[i][0], 0), 255))
+			px[1] = uint8(min(max(int32(p>>8&255)+noise[i][1], 0), 255))
+			px[2] = uint8(min(max(int32(p>>16&255)+noise[i][2], 0), 255))
+		}
 	}
 	return out
 }

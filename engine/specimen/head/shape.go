@@ -31,7 +31,7 @@ type shape struct {
 // newShape takes the five landmarks and the width of the face.
 func newShape(p [5]face.Point, width float64, r *rand.Rand) *shape {
 	s := &shape{noseX: p[2][0], noseY: p[2][1], mouthX: (p[3][0] + p[4][0]) / 2, mouthY: (p[3][1] + p[4][1]) / 2,
-		halfWidth: min(max(width/2, 62), 78), crownY: -118, depth: between(r, 68, 82), nose: between(r, 14, 23), bridge: between(r, 3, 9),
+		halfWidth: min(max(width/2, 62), 78), crownY: -108, depth: between(r, 68, 82), nose: between(r, 14, 23), bridge: between(r, 3, 9),
 		socket: between(r, 5, 10), cheek: between(r, 2, 6), lips: between(r, 4, 9), chin: between(r, 5, 11)}
 	s.chinY = s.mouthY + 48
 	return s

@@ -73,30 +73,31 @@ func newSkin(portrait *picture.Picture, toPortrait picture.Transform, s *shape) 
 		}
 		outside := s.outside(x, y)
 		if !plain {
-			return pack(c, smoothstep(8, 2, outside))
+			return pack(c, smoothstep(13, 7, outside))
 		}
 		difference := c.sub(backdrop)
-		keyed := smoothstep(30, 90, math.Sqrt(difference.dot(difference))) * smoothstep(60, 45, outside)
+		keyed := smoothstep(45, 100, math.Sqrt(difference.dot(difference))) * smoothstep(60, 45, outside)
 		return pack(c, max(keyed, smoothstep(-3, -9, outside), smoothstep(0, -3, outside)*smoothstep(s.chinY-10, s.chinY+10, y)))
 	})
 	return skin
 }
 
-// backdropColour returns the mean colour on both sides of the head, and whether it is the same all over.
+// backdropColour returns the mean colour on both sides of the head, and whether it is about the same all over.
 func backdropColour(colourAt func(x, y float64) vector) (mean vector, plain bool) {
 	var samples []vector
-	for _, y := range spaced(-160, 60, 20) {
-		samples = append(samples, colourAt(-150, y), colourAt(150, y), colourAt(-190, y), colourAt(190, y))
+	for _, y := range spaced(-140, 40, 20) {
+		samples = append(samples, colourAt(-150, y), colourAt(150, y), colourAt(-115, y), colourAt(115, y))
 	}
 	for _, c := range samples {
 		mean = mean.add(c.scale(1 / float64(len(samples))))
 	}
+	similar := 0
 	for _, c := range samples {
-		if d := c.sub(mean); d.dot(d) > 30*30 {
-			return mean, false
+		if d := c.sub(mean); d.dot(d) < 45*45 {
+			similar++
 		}
 	}
-	return mean, true
+	return mean, 5*similar >= 4*len(samples)
 }
 
 // roomDepth is the distance from the eyes to the wall behind them.
