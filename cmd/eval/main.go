@@ -21,6 +21,7 @@ import (
 	"gatehouse/cmd/eval/accuracy"
 	"gatehouse/cmd/eval/audit"
 	"gatehouse/cmd/eval/barcodes"
+	"gatehouse/cmd/eval/challenge"
 	"gatehouse/cmd/eval/clients"
 	"gatehouse/cmd/eval/cluster"
 	"gatehouse/cmd/eval/console"
@@ -42,6 +43,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
 
   accuracy   measure on the evaluation data; skipped where that is absent
   calibrate  fit the built-in packs' calibrations anew, and write them into cmd/assets
+  challenge  count the simulated customers and attacks that pass the liveness challenge
   chips      verify genuine, altered and foreign chips, and count those that get chip assurance
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
   zones      read partly occluded and intact MRZs; half an hour
@@ -163,6 +165,9 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"calibrate": func(ctx context.Context, r *figure.Report) error {
 			return faces.Calibrate(ctx, r, &faces.Corpus{Data: f.data, Fresh: f.fresh, Progress: r.Progress}, filepath.Join("cmd", "assets"))
 		},
+		"challenge": func(ctx context.Context, r *figure.Report) error {
+			return challenge.Run(ctx, r, challenge.Options{Data: f.data, Only: f.only, People: f.rows, Seed: f.seed, Verbose: f.verbose})
+		},
 		"chips": func(ctx context.Context, r *figure.Report) error {
 			return decisions.RunChips(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Seed: f.seed, Failures: f.failures})
 		},
@@ -219,15 +224,15 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, chips, decisions, peers, screening)")
+	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, challenge, chips, decisions, peers, screening)")
 	fs.StringVar(&f.only,
 		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
 			"typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed, "+
-			"again or million")
+			"again or million; of challenge tuning, the people who are otherwise left out")
 	fs.StringVar(&f.doc, "doc", "", "also write the tables into the command's section of this Markdown `FILE`, and the figures into figures.txt beside it")
 	fs.BoolVar(&f.fresh, "fresh", false, "make all templates anew instead of using the kept ones")
-	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones)")
+	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones), or every wrong verdict (challenge)")
 	fs.StringVar(&f.binary, "binary", "./gatehouse",
 		"the built `FILE` that is measured (decisions, speed, service, audit, scale, backup, clients, console, screening)")
 	fs.BoolVar(&f.quick, "quick", false,
@@ -236,8 +241,8 @@ func (f *flags) set() *flag.FlagSet {
 		"search `N` rows instead of 100,000 and then 1,000,000 (gallery, graph), or fill a log of N events instead of 1,000,000 (audit), or hide "+
 			"a part of N MRZs instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue "+
 			"with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys), or verify N cases of each kind instead of 50 "+
-			"drawn ones and all people and specimens (decisions) or 24 (chips)")
-	fs.Uint64Var(&f.seed, "seed", 0, "invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones)")
+			"drawn ones and all people and specimens (decisions) or 24 (chips), or simulate N people instead of all (challenge)")
+	fs.Uint64Var(&f.seed, "seed", 0, "invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
 	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions)")
 	fs.BoolVar(&f.long, "long", false, "all at 1,000,000 rows too: hours (gallery, graph); 10,000,000 events (audit)")
