@@ -82,7 +82,8 @@ func newSkin(portrait *picture.Picture, toPortrait picture.Transform, s *shape) 
 	return skin
 }
 
-// backdropColour returns the mean colour on both sides of the head, and whether it is about the same all over.
+// backdropColour returns the mean colour on both sides of the head, and whether it is about the same all over and
+// unlike skin.
 func backdropColour(colourAt func(x, y float64) vector) (mean vector, plain bool) {
 	var samples []vector
 	for _, y := range spaced(-140, 40, 20) {
@@ -97,7 +98,7 @@ func backdropColour(colourAt func(x, y float64) vector) (mean vector, plain bool
 			similar++
 		}
 	}
-	return mean, 5*similar >= 4*len(samples)
+	return mean, 5*similar >= 4*len(samples) && mean[0]-mean[2] < 20
 }
 
 // roomDepth is the distance from the eyes to the wall behind them.
