@@ -106,7 +106,9 @@ func medianChanges(frames [][]float32, cells []int) []tint {
 	const darkest, brightest, minCells = 10, 250, 5
 	changes := make([][len(tint{})][]float64, len(frames))
 	for _, c := range cells {
-		if slices.ContainsFunc(frames, func(f []float32) bool { return slices.Min(f[3*c:3*c+3]) < darkest || slices.Max(f[3*c:3*c+3]) > brightest }) {
+		if slices.ContainsFunc(frames, func(f []float32) bool {
+			return slices.Min(f[3*c:3*c+3]) < darkest || slices.Max(f[3*c:3*c+3]) > brightest
+		}) {
 			continue
 		}
 		series := make([]tint, len(frames))

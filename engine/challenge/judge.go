@@ -89,7 +89,7 @@ func (v *Verdict) judgeStep(o *Observation) {
 	v.note(FramesRepeated, o.Repeated)
 	// The detector loses a face in profile, or one that overfills the frame, so a customer who overshoots may be missing
 	// from more than half of a step. The start must be seen.
-	if len(o.Portraits) == 0 || len(o.Track) < 3 || 3*len(o.Track) < o.Searched || o.Track[0].AtMS > o.TimesMS[0]+latestStartMS {
+	if len(o.Portraits) == 0 || len(o.Track) < 3 || 4*len(o.Track) < len(o.TimesMS) || o.Track[0].AtMS > o.TimesMS[0]+latestStartMS {
 		v.note(FaceLost, true)
 		return
 	}

@@ -19,9 +19,8 @@ type Observation struct {
 	Peak    int `json:"peak"`
 	// TimesMS holds the time of every frame.
 	TimesMS []int64 `json:"times_ms"`
-	// Searched counts the frames that were searched for a face, and Track has an entry for each that shows one.
-	Searched int    `json:"searched"`
-	Track    []Pose `json:"track,omitempty"`
+	// Track has an entry for each frame that shows a face.
+	Track []Pose `json:"track,omitempty"`
 	// Repeated is true if the step repeats a camera picture. Opening identifies its first picture in other steps.
 	Repeated bool   `json:"repeated,omitempty"`
 	Opening  []byte `json:"opening,omitempty"`
@@ -33,7 +32,7 @@ type Observation struct {
 }
 
 // The detector takes most of the time, so it searches only this many frames of a step. Nothing moves in the colour step.
-const searchedInMovement, searchedInColours = 10, 5
+const searchedInMovement, searchedInColours = 8, 5
 
 // sighting is a frame that shows a face.
 type sighting struct {
@@ -53,15 +52,16 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 	if err != nil {
 		return Observation{}, err
 	}
-	o := Observation{Step: step, Searched: min(len(frames), searchedInMovement)}
+	o := Observation{Step: step}
+	searched := min(len(frames), searchedInMovement)
 	if step.Kind == Colours {
-		o.Searched = searchedInColours
+		searched = searchedInColours
 	}
 	for _, f := range frames {
 		o.TimesMS = append(o.TimesMS, f.At.Milliseconds())
 	}
-	o.Repeated, o.Opening = findRepeats(frames, pictures)
-	seen, err := findFaces(ctx, e.Faces, pictures, o.TimesMS, o.Searched)
+	o.Repeated, o.Opening = findRepeats(pictures)
+	seen, err := findFaces(ctx, e.Faces, pictures, o.TimesMS, searched)
 	if err != nil {
 		return Observation{}, err
 	}
@@ -110,21 +110,36 @@ func decodeFrames(ctx context.Context, e *engine.Engine, frames []Frame) ([]*pic
 	return pictures, nil
 }
 
-// findFaces searches count evenly spread frames, including the first and the last.
+// findFaces searches count evenly spread frames, including the first and the last, and follows the face through the
+// frames between two finds.
 func findFaces(ctx context.Context, faces *face.Analyser, pictures []*picture.Picture, timesMS []int64, count int) ([]sighting, error) {
 	var seen []sighting
-	for n := range count {
-		i := n * (len(pictures) - 1) / (count - 1)
-		f, second, err := faces.DetectInFrame(ctx, pictures[i])
-		if errors.Is(err, face.ErrNoFace) {
-			continue
-		} else if err != nil {
-			return nil, fmt.Errorf("searching frame %d: %w", i+1, err)
-		}
+	add := func(i int, f face.Face, second float64) {
 		if pose, ok := estimatePose(&f); ok {
 			pose.AtMS, pose.Second = timesMS[i], round(second)
 			seen = append(seen, sighting{i, pictures[i], f, pose})
 		}
+	}
+	var before *face.Face
+	var from int
+	for n := range count {
+		to := n * (len(pictures) - 1) / (count - 1)
+		found, second, err := faces.DetectInFrame(ctx, pictures[to])
+		if errors.Is(err, face.ErrNoFace) {
+			before = nil
+			continue
+		} else if err != nil {
+			return nil, fmt.Errorf("searching frame %d: %w", to+1, err)
+		}
+		for i := from + 1; before != nil && i < to; i++ {
+			f, err := faces.FollowInFrame(ctx, pictures[i], before, &found, float64(i-from)/float64(to-from))
+			if err != nil {
+				return nil, fmt.Errorf("following the face in frame %d: %w", i+1, err)
+			}
+			add(i, f, 0)
+		}
+		add(to, found, second)
+		before, from = &found, to
 	}
 	return seen, nil
 }
@@ -133,11 +148,11 @@ func findFaces(ctx context.Context, faces *face.Analyser, pictures []*picture.Pi
 const (
 	// latestStartMS is about the time to read an instruction and begin to move. A later frame may miss the start.
 	latestStartMS = 700
-	// longestGapMS lets a slow phone skip two frames in a row. A whole turn and return could hide in a longer gap.
+	// longestGapMS lets a slow phone stall for a second. A whole turn and return could hide in a longer gap.
 	longestGapMS = 1300
 	// longestStepMS lets a page wait for a customer who is slow.
 	longestStepMS = 8000
-	// shortestShare is the part of a step that remains if a slow phone skips its last two frames.
+	// shortestShare is the part of a step that remains if a slow phone stalls for its last second.
 	shortestShare = 0.7
 )
 

@@ -25,7 +25,9 @@ const (
 	eyeDistanceMM = 63
 	eyesToMouthMM = 70
 	eyesToNoseMM  = 40 // down to the tip
-	noseDepthMM   = 28 // from the plane of the eyes and the mouth's corners to the tip
+	// noseDepthMM runs from the plane of the eyes and the mouth's corners to the tip. With this value, the yaw of 412
+	// faces of LFW has the scale of the pose model's. The two correlate at .95, and the pitches at .79.
+	noseDepthMM = 33
 )
 
 // Limits of movements. Necks turn by 70° and tilt back by 50°, less with age, but people who keep an eye on the screen
@@ -42,10 +44,11 @@ const (
 	// maxReliableYaw is the angle from which the nose hides an eye, so that landmarks and templates become guesses.
 	maxReliableYaw = 40
 	// bestTurn gives ample parallax while both cheeks are still visible.
-	bestTurn = 22
+	bestTurn = 25
 	// maxSideMovement is the size of any other movement, relative to the one asked for. Necks do not turn about one axis
-	// only. Being below 1, it lets no recording answer two different steps.
-	maxSideMovement = 0.75
+	// only. Pitch gets more room: its limit is the lowest, and a device below the face makes every turn look like a nod.
+	// The product of the two is below 1, so no recording answers two different steps.
+	maxSideMovement, maxSidePitch = 0.75, 1.2
 	// maxSway is how far, in multiples of the limits above, a customer may drift while the colours are shown.
 	maxSway = 1.5
 )
@@ -131,48 +134,53 @@ func choosePeak(k Kind, track []Pose) int {
 
 // showsOnly reports whether a track starts facing the camera and shows the movement asked for, and no other.
 func showsOnly(asked Kind, track []Pose) bool {
-	limit := float64(maxSway)
-	if asked != Colours {
-		r := reach(asked, track)
-		if r < 1 {
-			return false
-		}
-		limit = max(1, maxSideMovement*r)
-	}
+	r := reach(asked, track)
 	for _, k := range movements() {
+		limit := max(1, maxSideMovement*r)
+		switch {
+		case asked == Colours:
+			limit = maxSway
+		case k == LookUp:
+			limit = maxSidePitch * r
+		}
 		if k != asked && reach(k, track) >= limit {
 			return false
 		}
 	}
-	return math.Abs(track[0].Yaw) <= maxStartYaw
+	return (r >= 1 || asked == Colours) && math.Abs(track[0].Yaw) <= maxStartYaw
 }
 
 // isContinuous reports whether a track could come from a head. People go and hold, or go and return. Some go again
 // after a glance at the screen, but each change of mind takes time. Shuffled frames jump to and fro.
 func isContinuous(k Kind, track []Pose) bool {
 	const (
-		// near and far are shares of the movement. The band between them is wider than any overshoot or tremor.
-		near, far = 0.3, 0.6
-		// minReversalMS is a reaction of 250 ms and a movement of 400 ms.
-		minReversalMS = 650
-		maxCrossings  = 4
+		// A leg is a stretch in one direction. It covers this share of the movement, and this extent, which is twice the
+		// landmarks' jitter.
+		minLegShare, minLegExtent = 0.3, 0.6
+		// maxExtent is where differences between poses become mostly the landmarks' errors.
+		maxExtent = 3
+		// minLegMS is a reaction of 250 ms and a movement of 400 ms.
+		minLegMS = 650
+		maxLegs  = 4
 	)
-	// Beyond three times the limit, differences between poses are mostly the landmarks' errors.
-	r := min(reach(k, track), 3)
+	r := min(reach(k, track), maxExtent)
 	if r < 1 {
-		return true
+		return true // there is no movement to put in order
 	}
-	var crossings []int64
+	var legs []int64 // when each began
+	direction, furthest := -1.0, 0.0
 	for _, p := range track {
-		share, isAway := extent(k, track[0], p)/r, len(crossings)%2 == 1
-		if isAway && share < near || !isAway && share > far {
-			crossings = append(crossings, p.AtMS)
+		e := min(max(extent(k, track[0], p), 0), r)
+		if back := direction * (furthest - e); back < 0 {
+			furthest = e
+		} else if back > max(minLegShare*r, minLegExtent) {
+			direction, furthest, legs = -direction, e, append(legs, p.AtMS)
 		}
 	}
-	for i := 1; len(crossings) > 2 && i < len(crossings); i++ {
-		if crossings[i]-crossings[i-1] < minReversalMS {
+	for i := 1; len(legs) > 2 && i < len(legs); i++ {
+		if legs[i]-legs[i-1] < minLegMS {
 			return false
 		}
 	}
-	return len(crossings) <= maxCrossings
+	return len(legs) <= maxLegs
 }

@@ -14,28 +14,33 @@ const (
 	// A head that is held still sways by a millimetre a second or more, which is half a pixel between frames. That changes
 	// the blocks on its edges by 4 levels and more.
 	maxEncodingError = 1
+	// sameShare forgives a few blocks, because clipped colours add to the encoding error. quietShare is the share of
+	// a frame that a head's outline and features cover; a device in the hand moves every edge of the background too.
+	sameShare, quietShare = 0.002, 0.03
 	// openingSide is the side, in blocks, of the central square that identifies a step's first picture.
 	openingSide = 24
 )
 
 // findRepeats reports whether a step repeats a camera picture, and returns the fingerprint of its first.
-func findRepeats(frames []Frame, pictures []*picture.Picture) (repeated bool, opening []byte) {
+func findRepeats(pictures []*picture.Picture) (repeated bool, opening []byte) {
 	var means [][]byte
-	stalls := 0
+	stalls, quiet := 0, 0
 	for i, p := range pictures {
 		m := blockMeans(p, p.Width/blockSide, p.Height/blockSide)
 		switch {
-		case slices.ContainsFunc(frames[:i], func(f Frame) bool { return bytes.Equal(f.JPEG, frames[i].JPEG) }):
+		case slices.ContainsFunc(pictures[:i], func(earlier *picture.Picture) bool { return bytes.Equal(earlier.Pix, p.Pix) }):
 			repeated = true
 		case i > 0 && isSamePicture(m, means[i-1]):
 			stalls++
+		case i > 0 && changedShare(m, means[i-1]) <= quietShare:
+			quiet++
 		case slices.ContainsFunc(means, func(earlier []byte) bool { return isSamePicture(m, earlier) }):
 			repeated = true
 		}
 		means = append(means, m)
 	}
-	// A camera on a desk may see no change now and then, between two breaths.
-	return repeated || 4*stalls > len(frames), blockMeans(pictures[0], openingSide, openingSide)
+	// A camera on a desk may see no change between two breaths. It then sees little change in other frames too.
+	return repeated || stalls > quiet, blockMeans(pictures[0], openingSide, openingSide)
 }
 
 // blockMeans returns the mean luminance of the central columns × rows blocks, or of as many as there are.
@@ -62,10 +67,12 @@ func blockMeans(p *picture.Picture, columns, rows int) []byte {
 	return means
 }
 
-// isSamePicture compares block means. It forgives one block in 500, because clipped colours add to the encoding error.
-func isSamePicture(a, b []byte) bool {
+func isSamePicture(a, b []byte) bool { return changedShare(a, b) <= sameShare }
+
+// changedShare returns the share of block means that differ by more than encoding explains.
+func changedShare(a, b []byte) float64 {
 	if len(a) != len(b) || len(a) == 0 {
-		return false
+		return 1
 	}
 	changed := 0
 	for i := range a {
@@ -73,5 +80,5 @@ func isSamePicture(a, b []byte) bool {
 			changed++
 		}
 	}
-	return changed <= len(a)/500
+	return float64(changed) / float64(len(a))
 }

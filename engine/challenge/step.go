@@ -52,8 +52,8 @@ const (
 	shortPath, longPath = 2, 5
 
 	// movementMS allows 2 s to read a short instruction and react, which is twice the usual time, and 1.6 s to move.
-	// Turning and returning takes a second or more, so the interval cannot miss it.
-	movementMS, movementIntervalMS = 3600, 400
+	// A turn takes 400 ms or more, so the interval catches it on its way, which shows the order of the frames.
+	movementMS, movementIntervalMS = 3600, 240
 	// colourIntervalMS gives two frames or more to each colour, at a different phase each time, which reveals the lag.
 	colourIntervalMS = 200
 )
