@@ -20,7 +20,11 @@ func (c *Config) certificateConfig() *https.CertificateConfig {
 // certificateNames returns the host names and IP addresses by which clients reach the API.
 func (c *Config) certificateNames() []string {
 	names := slices.Clone(c.Names)
-	for _, address := range []string{c.Listen, c.Console} {
+	addresses := []string{c.Listen, c.Console}
+	if c.Capture.Certificate == "" {
+		addresses = append(addresses, c.Capture.Listen)
+	}
+	for _, address := range addresses {
 		if host, _, err := net.SplitHostPort(address); err == nil && host != "" && !slices.Contains(names, host) {
 			names = append(names, host)
 		}
@@ -79,7 +83,7 @@ func hostOf(address string) string {
 
 // httpServers returns the node's open HTTP servers, the API's first.
 func (n *Node) httpServers() (all []*https.Server) {
-	for _, d := range []*https.Server{n.api, n.console} {
+	for _, d := range []*https.Server{n.api, n.console, n.capture.server} {
 		if d != nil {
 			all = append(all, d)
 		}

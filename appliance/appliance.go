@@ -4,6 +4,7 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -59,6 +60,7 @@ type Config struct {
 	Console string // address of the console; empty: same as the API
 	Names   []string
 	Version string
+	Capture CaptureConfig
 	// Certificate and Key are the bank's TLS files. If empty, the node uses a self-signed certificate.
 	Certificate, Key string
 	// SealFile is the path of the first slot's key file: where to create it or, on later starts, where it was
@@ -163,6 +165,7 @@ type Node struct {
 	cert        *https.Certificate
 	api         *https.Server
 	console     *https.Server // nil if the console shares the API's listener
+	capture     captureFront
 	joined      bool
 	open        atomic.Bool // set once the services are open
 	peersReady  atomic.Bool // set once the peer components exist; Raft may apply entries earlier
@@ -249,6 +252,9 @@ func (n *Node) Open(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := n.listenForCaptures(); err != nil {
+		return err
+	}
 	if n.disk, err = health.NewDiskMonitor(n.Data, n.Reserve); err != nil {
 		return err
 	}
@@ -270,7 +276,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		return errors.Join(err, <-n.loaded)
 	}
 	n.apiHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
-	n.api.Prepare(n.apiHandler, n.cert.TLSConfig(true), n.Log)
+	n.api.Prepare(n.prepareCaptures(n.apiHandler), n.cert.TLSConfig(true), n.Log)
 	if n.console != nil {
 		n.consoleHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
 		n.console.Prepare(n.consoleHandler, n.cert.TLSConfig(false), n.Log)
@@ -337,8 +343,7 @@ func (n *Node) Address() string { return n.api.Address() }
 
 // ConsoleAddress returns the console's address for browsers on this server.
 func (n *Node) ConsoleAddress() string {
-	all := n.httpServers()
-	return all[len(all)-1].Address()
+	return cmp.Or(n.console, n.api).Address()
 }
 
 // ListensOnAll reports whether the API listens on all addresses of this server.

@@ -35,6 +35,7 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/webhook"
+	"gatehouse/appliance/web/capture"
 	"gatehouse/appliance/web/gate"
 	"gatehouse/appliance/web/rest"
 	"gatehouse/cluster"
@@ -283,7 +284,7 @@ func (n *Node) runRestoreDrill(ctx context.Context, a *backup.Archive, k *backup
 func (n *Node) kycConfig() kyc.Config {
 	return kyc.Config{Store: n.records, Engine: n.engine, Models: n.models, Verifier: n.verifier, Policies: n.policies, Galleries: n.faces,
 		Screening: n.screening, Jobs: n.jobs, Rollout: n.rollout, Nodes: kycNodes{n}, Metrics: n.metrics, Attempts: n.Attempts,
-		Connectors: n.connectors, PackStatuses: n.packStatuses, Fatal: n.fail}
+		Connectors: n.connectors, PackStatuses: n.packStatuses, CaptureURL: n.linkBase(), Fatal: n.fail}
 }
 
 // kycNodes implements kyc.Nodes with the node's view of the cluster.
@@ -423,12 +424,13 @@ func (n *Node) openAPI() error {
 				n.kyc.Subjects.Directory.Drop()
 				n.jobs.Pause() // a gallery may have finished loading meanwhile
 			}}),
-		Reporting: n.newReports(),
-		Proposer:  n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: 4 * n.engine.Workers(),
+		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
+		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: 4 * n.engine.Workers(),
 	}})
 	if err != nil {
 		return err
 	}
+	n.capture.handler.Open(capture.Services{Tickets: n.kyc.Capture, Challenges: n.kyc.Challenges, Sources: sources})
 	if n.console == nil {
 		n.apiHandler.Open(handlers.Both)
 		return nil

@@ -26,7 +26,7 @@ type endpoint struct {
 
 // endpoints resolves the addresses on which the node listens.
 func (c *Config) endpoints() (all []endpoint, errs settingErrors) {
-	addresses := [][2]string{{"listen", c.Listen}, {"console", c.Console}}
+	addresses := [][2]string{{"listen", c.Listen}, {"console", c.Console}, {"capture", c.Capture.Listen}}
 	if c.Peer != "" {
 		host, port, err := net.SplitHostPort(c.Peer)
 		switch {

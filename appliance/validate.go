@@ -83,6 +83,7 @@ func (c *Config) validate() (*datadir.NodeFile, settingErrors) {
 		all.add(setting, err)
 	}
 	all = append(all, c.checkAddresses()...)
+	all = append(all, c.Capture.validate()...)
 	all.add("demo", c.checkDemo(node))
 	_, err = forwarding.ParseSinks(c.Forward)
 	all.add("forward", err)
@@ -169,6 +170,7 @@ func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
 			all.add("name", fmt.Errorf("the node's certificate does not include %s: see 'gatehouse help run'", strings.Join(names, ", ")))
 		}
 	}
+	all = append(all, c.Capture.warnings(c.Now())...)
 	for _, err := range document.NewFonts(c.FontsDir).Problems() {
 		all.add("fonts-dir", err)
 	}

@@ -102,8 +102,11 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		ends := n.cert.Expiry()
-		n.watchdog.SetAlarm(watch.Expiring, ends.Sub(n.Now()) < https.ExpiryWarning, "it expires "+ends.UTC().Format(time.DateOnly))
+		ends, which := n.cert.Expiry(), "it"
+		if other := n.capture.cert.Expiry(); other.Before(ends) {
+			ends, which = other, "the one of --capture-certificate"
+		}
+		n.watchdog.SetAlarm(watch.Expiring, ends.Sub(n.Now()) < https.ExpiryWarning, which+" expires "+ends.UTC().Format(time.DateOnly))
 		skew := n.members.MaxClockSkew()
 		n.watchdog.SetAlarm(watch.Skewed, skew > watch.MaxSkew, skew.Round(time.Millisecond).String())
 		n.watchdog.SetAlarm(watch.VoteWithheld, n.raft.IsRolledBack(), "")

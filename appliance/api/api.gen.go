@@ -1453,11 +1453,32 @@ type BranchRequest struct {
 
 // CaptureLink Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser
 type CaptureLink struct {
-	ExpiresAt time.Time `json:"expires_at"`
+	// EncryptionKey The session's P-256 public key, uncompressed and in base64, to which the bank's app may encrypt its uploads
+	EncryptionKey string    `json:"encryption_key"`
+	ExpiresAt     time.Time `json:"expires_at"`
 
 	// QrPng The URL as a QR code: a PNG file in base64
 	QrPng string `json:"qr_png"`
 	Url   string `json:"url"`
+}
+
+// CapturePin defines model for CapturePin.
+type CapturePin struct {
+	ExpiresAt time.Time `json:"expires_at"`
+
+	// SpkiSha256 SHA-256 of its SubjectPublicKeyInfo, in base64, as Android and iOS take it
+	SpkiSha256 string `json:"spki_sha256"`
+
+	// Subject The certificate's subject
+	Subject string `json:"subject"`
+}
+
+// CapturePins defines model for CapturePins.
+type CapturePins struct {
+	Pins []CapturePin `json:"pins"`
+
+	// Url What the capture links of this node start with
+	Url string `json:"url"`
 }
 
 // CaptureProgress How far the customer has come. Present if the session ever had a capture link

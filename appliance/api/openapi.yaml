@@ -189,6 +189,26 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/capture-pins:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getCapturePins
+      x-roles: [operator, tenant_admin, platform_admin]
+      x-traits: [sealed, local]
+      x-client: CapturePins
+      tags: [operation]
+      summary: The keys that an app can pin for this node's capture listener
+      description: |
+        Describes the certificate chain that this node serves to customers, starting with
+        its own certificate. If a reverse proxy ends TLS, apps see the proxy's certificate
+        instead, and must pin that.
+      responses:
+        "200": {description: The pins, content: {application/json: {schema: {$ref: "#/components/schemas/CapturePins"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/support:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -2131,7 +2151,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/capture-link:
-    parameters: [{$ref: "#/components/parameters/Version"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
     post:
       operationId: issueCaptureLink
       x-roles: [operator]
@@ -2142,7 +2162,7 @@ paths:
       description: |
         The session must still accept evidence. Its earlier link stops working, also in a
         browser that has opened it; the consent and the pictures are kept.
-      parameters: [{$ref: "#/components/parameters/SessionID"}, {$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
         content:
@@ -2163,7 +2183,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/consent:
-    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}]
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}, {$ref: "#/components/parameters/SessionID"}]
     post:
       operationId: recordConsent
       x-roles: [operator]
@@ -2174,7 +2194,7 @@ paths:
       description: |
         For staff who take over from a customer who has not consented on the capture page.
         Has no effect if the session has a consent.
-      parameters: [{$ref: "#/components/parameters/SessionID"}, {$ref: "#/components/parameters/IdempotencyKey"}]
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true
         content:
@@ -5230,11 +5250,12 @@ components:
     CaptureLink:
       type: object
       description: Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser
-      required: [url, expires_at, qr_png]
+      required: [url, expires_at, qr_png, encryption_key]
       properties:
         url: {type: string}
         expires_at: {type: string, format: date-time}
         qr_png: {type: string, description: "The URL as a QR code: a PNG file in base64"}
+        encryption_key: {type: string, description: "The session's P-256 public key, uncompressed and in base64, to which the bank's app may encrypt its uploads"}
     CaptureStep:
       type: string
       description: "`submit` includes the challenge. `staff` means that the customer has stopped and asks for staff"
@@ -5519,6 +5540,19 @@ components:
         evidence_removed: {type: integer}
         linked: {type: integer, description: "Other subjects that were erased too, because they are the same person"}
         pending: {type: array, items: {type: string}, description: Steps that are still pending}
+    CapturePins:
+      type: object
+      required: [url, pins]
+      properties:
+        url: {type: string, description: What the capture links of this node start with}
+        pins: {type: array, items: {$ref: "#/components/schemas/CapturePin"}}
+    CapturePin:
+      type: object
+      required: [subject, spki_sha256, expires_at]
+      properties:
+        subject: {type: string, description: The certificate's subject}
+        spki_sha256: {type: string, description: "SHA-256 of its SubjectPublicKeyInfo, in base64, as Android and iOS take it"}
+        expires_at: {type: string, format: date-time}
     Keys:
       type: object
       required: [levels]

@@ -14,6 +14,11 @@ func (c *Client) Status(ctx context.Context) (*api.Status, error) {
 	return doJSON[api.Status](ctx, c, request{method: http.MethodGet, path: []string{"v1", "status"}})
 }
 
+// CapturePins calls GET /v1/capture-pins: The keys that an app can pin for this node's capture listener.
+func (c *Client) CapturePins(ctx context.Context) (*api.CapturePins, error) {
+	return doJSON[api.CapturePins](ctx, c, request{method: http.MethodGet, path: []string{"v1", "capture-pins"}})
+}
+
 // Support calls GET /v1/support: What only this node can tell the vendor's support.
 func (c *Client) Support(ctx context.Context) (*api.Support, error) {
 	return doJSON[api.Support](ctx, c, request{method: http.MethodGet, path: []string{"v1", "support"}})
@@ -336,6 +341,24 @@ func (c *Client) TestConnector(ctx context.Context, key string, body api.Connect
 // DropConnectorSecret calls DELETE /v1/connectors/{connector}/secrets: Delete a connector's earliest secret.
 func (c *Client) DropConnectorSecret(ctx context.Context, connector string) (*api.Connectors, error) {
 	return doJSON[api.Connectors](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "connectors", connector, "secrets"}})
+}
+
+// IssueCaptureLink calls POST /v1/sessions/{session}/capture-link: Issue a link with which the customer takes the pictures.
+func (c *Client) IssueCaptureLink(ctx context.Context, key, session string, body api.CaptureRequest) (*api.CaptureLink, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "sessions", session, "capture-link"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.CaptureLink](ctx, c, r)
+}
+
+// RecordConsent calls POST /v1/sessions/{session}/consent: Record the consent of a session that was created without one.
+func (c *Client) RecordConsent(ctx context.Context, key, session string, body api.Consent) (*api.Session, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "sessions", session, "consent"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Session](ctx, c, r)
 }
 
 // SetRelationship calls PUT /v1/subjects/{subject}/relationship: Say whether a person is your customer.

@@ -78,6 +78,7 @@ type Metrics struct {
 	stages   *prometheus.HistogramVec
 	denied   *prometheus.CounterVec
 	outcomes *prometheus.CounterVec
+	captures *prometheus.CounterVec
 	commits  prometheus.Histogram
 	pictures prometheus.Counter
 }
@@ -95,6 +96,8 @@ func NewMetrics(version string) *Metrics {
 		denied: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gatehouse_denied_total", Help: "Rejected requests, by reason."}, []string{"reason"}),
 		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{Name: outcomesMetric,
 			Help: "Verifications that this node has finished since its start, by tenant and outcome."}, []string{tenantLabel, "outcome"}),
+		captures: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gatehouse_capture_refused_total",
+			Help: "Requests to the capture page that were refused, by the code that the customer's device got."}, []string{"code"}),
 		commits: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "gatehouse_state_commit_seconds",
 			Help: "Duration of the state's synced commits.", Buckets: latencyBuckets()}),
 		pictures: prometheus.NewCounter(prometheus.CounterOpts{Name: "gatehouse_jobs_picture_bytes",
@@ -102,7 +105,7 @@ func NewMetrics(version string) *Metrics {
 	}
 	info := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gatehouse_info", Help: "Version of the program.",
 		ConstLabels: prometheus.Labels{"version": version}}, func() float64 { return 1 })
-	m.registry.MustRegister(m.requests, m.seconds, m.stages, m.denied, m.outcomes, m.commits, m.pictures, info, collectors.NewGoCollector(),
+	m.registry.MustRegister(m.requests, m.seconds, m.stages, m.denied, m.outcomes, m.captures, m.commits, m.pictures, info, collectors.NewGoCollector(),
 		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -401,6 +404,9 @@ func (m *Metrics) ObserveStage(stage string, seconds float64) {
 
 // CountDenied counts a rejected request.
 func (m *Metrics) CountDenied(reason string) { m.denied.WithLabelValues(reason).Inc() }
+
+// CountCaptureRefusal counts a refused request to the capture page.
+func (m *Metrics) CountCaptureRefusal(code string) { m.captures.WithLabelValues(code).Inc() }
 
 // ObserveCommit records the duration of a synced commit of the state.
 func (m *Metrics) ObserveCommit(took time.Duration) { m.commits.Observe(took.Seconds()) }

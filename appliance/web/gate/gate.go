@@ -224,7 +224,7 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	if !route.HasTrait(access.Sealed) && !probe && g.Sources.Keys.Sealed() {
 		return problem.New(problem.Sealed, "the node is sealed")
 	}
-	if !route.HasTrait(access.Sealed|access.Local) && !g.waitForKeyRing(r.Context()) {
+	if !route.HasTrait(access.Sealed|access.Local) && !g.Sources.WaitForKeyRing(r.Context()) {
 		return problem.New(problem.Unavailable, "this node does not have the cluster's current key-ring yet")
 	}
 	if route.HasTrait(access.Bulk) && g.Sources.Disk.Full() {
@@ -244,21 +244,6 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	r.Body = body
 	g.router.ServeHTTP(w, r)
 	return nil
-}
-
-// keyRingTimeout limits how long a request waits for a committed key-ring, which is either on this node's
-// disk already or being fetched from another node.
-const keyRingTimeout = 2 * time.Second
-
-// waitForKeyRing waits until this node has the current key-ring, because a client may follow up on one node's
-// response at another node immediately. It reports whether the key-ring arrived.
-func (g *gate) waitForKeyRing(ctx context.Context) bool {
-	for end := time.Now().Add(keyRingTimeout); !g.Sources.HasCurrentRing(); time.Sleep(5 * time.Millisecond) {
-		if ctx.Err() != nil || time.Now().After(end) {
-			return false
-		}
-	}
-	return true
 }
 
 // acquireRateLimit counts a request against the limits of its client and its tenant.

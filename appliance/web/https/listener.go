@@ -2,6 +2,8 @@ package https
 
 import (
 	"net"
+	"net/netip"
+	"slices"
 	"sync"
 )
 
@@ -16,7 +18,8 @@ const (
 // and those above the limit per address are closed.
 type limitListener struct {
 	net.Listener
-	perAddress int // connection limit for one address
+	perAddress int            // connection limit for one address
+	exempt     []netip.Prefix // from perAddress
 	slots      chan struct{}
 	closed     chan struct{}
 	once       sync.Once
@@ -52,11 +55,16 @@ func (b *limitListener) Accept() (net.Conn, error) {
 func (b *limitListener) acquire(address string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.counts[address] >= b.perAddress {
+	if b.counts[address] >= b.perAddress && !b.isExempt(address) {
 		return false
 	}
 	b.counts[address]++
 	return true
+}
+
+func (b *limitListener) isExempt(address string) bool {
+	ip, err := netip.ParseAddr(address)
+	return err == nil && slices.ContainsFunc(b.exempt, func(p netip.Prefix) bool { return p.Contains(ip) })
 }
 
 func (b *limitListener) release(address string) {

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"time"
 )
 
@@ -19,11 +20,12 @@ const (
 	streamBuffer     = 256 << 10
 )
 
-// Server is a listener and its HTTP server. The API has one, and so does the console if it has its own
-// address.
+// Server is a listener and its HTTP server. The API has one, and so do the console and the capture page if
+// they have their own addresses.
 type Server struct {
 	listener net.Listener
 	server   *http.Server
+	proxies  []netip.Prefix
 }
 
 // Listen binds the address. A node calls it before the slow parts of startup, so that a port in use is
@@ -43,9 +45,15 @@ func (s *Server) Prepare(handler http.Handler, config *tls.Config, log *slog.Log
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 }
 
+// ExemptProxies lifts the connection limit per address for reverse proxies, which connect for many clients. It
+// must be called before Serve.
+func (s *Server) ExemptProxies(proxies []netip.Prefix) { s.proxies = proxies }
+
 // Serve accepts connections until Shutdown or Close is called.
 func (s *Server) Serve() error {
-	if err := s.server.ServeTLS(newLimitListener(s.listener, maxConnections, maxConnectionsPerIP), "", ""); !errors.Is(err, http.ErrServerClosed) {
+	limited := newLimitListener(s.listener, maxConnections, maxConnectionsPerIP)
+	limited.exempt = s.proxies
+	if err := s.server.ServeTLS(limited, "", ""); !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil

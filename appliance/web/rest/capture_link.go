@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/web/envelope"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -103,8 +104,17 @@ func parseLinkLife(in api.CaptureRequest, field string) (time.Duration, error) {
 
 func (s *Server) linkResponse(r *http.Request, link *capture.Link) (*api.CaptureLink, error) {
 	url := s.Capture.URL(link, "https://"+r.Host)
+	seed, err := s.Capture.UploadSecret(capture.Caller{Caller: callerFrom(r), Session: capture.SessionOf(link.Ticket)})
+	if err != nil {
+		return nil, err
+	}
+	key, err := envelope.Seed(seed).PublicKey()
+	if err != nil {
+		return nil, err
+	}
 	code, err := capture.QRCode(url)
-	return &api.CaptureLink{Url: url, ExpiresAt: link.Expires, QrPng: base64.StdEncoding.EncodeToString(code)}, err
+	return &api.CaptureLink{Url: url, ExpiresAt: link.Expires, QrPng: base64.StdEncoding.EncodeToString(code),
+		EncryptionKey: base64.StdEncoding.EncodeToString(key)}, err
 }
 
 // captureProgress returns how far the customer has come, or nil if the session never had a link.

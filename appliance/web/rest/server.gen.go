@@ -89,6 +89,9 @@ type ServerInterface interface {
 	// GetBlocked An entry of the blocklist, with its reason
 	// (GET /v1/blocklist/{entry})
 	GetBlocked(w http.ResponseWriter, r *http.Request, entry string, params GetBlockedParams)
+	// GetCapturePins The keys that an app can pin for this node's capture listener
+	// (GET /v1/capture-pins)
+	GetCapturePins(w http.ResponseWriter, r *http.Request)
 	// ListCases Open cases of a desk, the most urgent first
 	// (GET /v1/cases)
 	ListCases(w http.ResponseWriter, r *http.Request, params ListCasesParams)
@@ -1329,6 +1332,20 @@ func (siw *ServerInterfaceWrapper) GetBlocked(w http.ResponseWriter, r *http.Req
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.GetBlocked(w, r, entry, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// GetCapturePins operation middleware
+func (siw *ServerInterfaceWrapper) GetCapturePins(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetCapturePins(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -6739,6 +6756,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/blocklist", wrapper.AddBlocked)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/blocklist/{entry}", wrapper.RemoveBlocked)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/blocklist/{entry}", wrapper.GetBlocked)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/capture-pins", wrapper.GetCapturePins)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cases", wrapper.ListCases)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cases/{case}", wrapper.GetCase)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cases/{case}/assignment", wrapper.AssignCase)

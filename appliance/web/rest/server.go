@@ -70,6 +70,8 @@ type Config struct {
 	Proposer *proposal.Proposer
 	// Reporting produces the KYC reports and the evidence for an audit.
 	Reporting *reporting.Service
+	// CaptureEndpoint returns the base of this node's capture links, and the certificate chain that it serves there.
+	CaptureEndpoint func() (base string, chain [][]byte, err error)
 	// AcceptSpecimens is set if the node approves specimen documents in every tenant.
 	AcceptSpecimens bool
 	// Stopping is done when the node begins to stop. Waiting requests then return.

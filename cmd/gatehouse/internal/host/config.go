@@ -167,6 +167,7 @@ func configSections() []configSection {
 		{"Where the node keeps its data. Anyone with both the data and the key file can read\neverything: move the key file to another medium.",
 			[]string{"data", "seal-file", "reserve"}},
 		{"The API and the console for clients", []string{"listen", "console", "name", "certificate", "key"}},
+		{"The capture page for customers' phones", []string{"capture", "capture-url", "capture-certificate", "capture-key", "capture-proxy"}},
 		{"The other servers of the cluster", []string{"peer", "peer-listen", "node-name"}},
 		{"Copies of the audit log for the bank's log collection", []string{"forward"}},
 		{"What the node may connect to", []string{"webhook-allow", "webhook-ca", "provider-allow"}},

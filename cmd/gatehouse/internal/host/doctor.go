@@ -108,7 +108,7 @@ func (r *runFlags) requirements(l installer.Layout) (*installer.Server, error) {
 	} else if _, err := os.Stat("/usr/lib64/libstdc++.so.6"); err == nil {
 		s.Libc = v.Libc
 	}
-	for _, more := range []string{r.config.Console, cmp.Or(r.config.PeerListen, r.config.Peer)} {
+	for _, more := range []string{r.config.Console, r.config.Capture.Listen, cmp.Or(r.config.PeerListen, r.config.Peer)} {
 		if more != "" {
 			s.Listen = append(s.Listen, more)
 		}

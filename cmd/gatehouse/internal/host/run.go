@@ -24,6 +24,7 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
+	"gatehouse/appliance/web/capture"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -57,6 +58,12 @@ Console: reviewers, compliance, auditors and administrators open
 https://HOST:PORT/console in a browser. With --console, the console has an address of
 its own, so that a firewall can separate staff from branch systems.
 
+Capture page: customers open the links of 'gatehouse session link' on their own phones.
+With --capture, the page has an address of its own that serves nothing else, so that a
+reverse proxy can publish it. --capture-url is the proxy's public address, with which
+the links start; give every node the same one. --capture-proxy names the proxy, so that
+the rate limits apply to each customer's address and not to the proxy's.
+
 Certificate: the node creates a self-signed certificate at the first start
 (DIR/tls/cert.pem), which clients pin with --ca. The certificate includes the names from
 --name and --listen. If you change these names later, the node keeps the certificate,
@@ -64,7 +71,8 @@ because clients would reject a new one. It only reports the missing names. To ad
 delete cert.pem, restart the node, and give the new file to all clients.
 
 To use the bank's own certificate, pass --certificate and --key. The node reloads these
-files when they change, without a restart.
+files when they change, without a restart. So it does --capture-certificate and
+--capture-key.
 
 Cluster: --peer sets the address at which other nodes connect to this one. It is
 remembered for later starts. A node needs it to invite others ('gatehouse cluster
@@ -155,6 +163,19 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 	}}, "name", "host `NAME` or address to include in the node's own certificate; may be repeated")
 	fs.StringVar(&r.config.Certificate, "certificate", "", "PEM `FILE` with the API's certificate and its chain")
 	fs.StringVar(&r.config.Key, "key", "", "PEM `FILE` with the certificate's key")
+	fs.StringVar(&r.config.Capture.Listen, "capture", "", "serve the capture page, and nothing else, on this `ADDRESS` instead of the API's")
+	fs.Var(&validatedFlag{check: func(s string) error {
+		r.config.Capture.URL = s
+		_, err := capture.ParseBase(s)
+		return err
+	}}, "capture-url", "the `URL` at which customers reach the capture page, for example https://id.bank.example (default: the node's address)")
+	fs.StringVar(&r.config.Capture.Certificate, "capture-certificate", "", "PEM `FILE` with the certificate of --capture and its chain (default: the API's)")
+	fs.StringVar(&r.config.Capture.Key, "capture-key", "", "PEM `FILE` with that certificate's key")
+	fs.Var(&validatedFlag{many: true, check: func(s string) error {
+		p, err := capture.ParseProxy(s)
+		r.config.Capture.Proxies = append(r.config.Capture.Proxies, p)
+		return err
+	}}, "capture-proxy", "trust X-Forwarded-For from the reverse proxy at this address or `NETWORK`; may be repeated")
 	fs.StringVar(&r.config.SealFile,
 		"seal-file", "", "`PATH` of the key file: where the first start creates it, or where you moved it (default: DIR.seal, then the last path used)")
 	fs.StringVar(&r.config.Peer, "peer", "", "`HOST:PORT` at which the other nodes of a cluster connect to this one (default: as at the previous start)")
@@ -237,6 +258,7 @@ func offsetClock(file string) func() time.Time {
 type startupInfo struct {
 	Address     string `json:"address"`
 	Console     string `json:"console"`
+	Capture     string `json:"capture"` // what capture links start with
 	Certificate string `json:"certificate"`
 	Fingerprint string `json:"fingerprint_sha256"`
 	// MissingNames lists the names that were configured after the certificate was created.
@@ -362,7 +384,7 @@ func notifyReady(ctx context.Context, n *appliance.Node) error {
 }
 
 func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
-	s := startupInfo{"https://" + n.Address(), "https://" + n.ConsoleAddress() + "/console", n.CertificateFile(),
+	s := startupInfo{"https://" + n.Address(), "https://" + n.ConsoleAddress() + "/console", n.CaptureURL() + "/capture", n.CertificateFile(),
 		n.Fingerprint(), n.MissingNames(), n.Sealed(), n.SetupCode(), n.DemoLink()}
 	if c.JSON || c.JSONL {
 		c.Print(s)
@@ -374,6 +396,9 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 	}
 	fmt.Fprintf(c.Out, "gatehouse %s serves %s%s\n  console      %s\n  certificate  %s\n  sha256       %s\n", c.Build.Version,
 		s.Address, others, s.Console, s.Certificate, s.Fingerprint)
+	if r.config.Capture.Listen != "" || r.config.Capture.URL != "" {
+		fmt.Fprintf(c.Out, "  capture      %s (listens on %s)\n", s.Capture, n.CaptureAddress())
+	}
 	if len(s.MissingNames) > 0 {
 		fmt.Fprintf(c.Out, "  missing      %s (clients cannot connect by this name; see 'gatehouse help run')\n", strings.Join(s.MissingNames, ", "))
 	}

@@ -101,6 +101,10 @@ func (r *runFlags) check() (all []invalidSetting) {
 	refuse(c.Key != "" && c.Certificate == "", "key", "--key needs --certificate")
 	refuse(!isAddress(c.Listen), "listen", fmt.Sprintf("--listen %q is not an address such as 0.0.0.0:8443", c.Listen))
 	refuse(c.Console != "" && !isAddress(c.Console), "console", fmt.Sprintf("--console %q is not an address such as 0.0.0.0:8445", c.Console))
+	refuse(c.Capture.Listen != "" && !isAddress(c.Capture.Listen), "capture",
+		fmt.Sprintf("--capture %q is not an address such as 0.0.0.0:8446", c.Capture.Listen))
+	refuse(c.Capture.Certificate != "" && c.Capture.Key == "", "capture-certificate", "--capture-certificate needs --capture-key")
+	refuse(c.Capture.Key != "" && c.Capture.Certificate == "", "capture-key", "--capture-key needs --capture-certificate")
 	host, port, _ := net.SplitHostPort(c.Peer)
 	refuse(c.Peer != "" && (!isAddress(c.Peer) || host == "" || port == "0" || net.ParseIP(host).IsUnspecified()), "peer",
 		fmt.Sprintf("--peer %q must be a HOST:PORT that the other servers can reach", c.Peer))

@@ -1,0 +1,123 @@
+package capture
+
+import (
+	"crypto/rand"
+	"net/http"
+
+	"gatehouse/appliance/base/problem"
+	tickets "gatehouse/appliance/kyc/capture"
+	ui "gatehouse/ui/capture"
+)
+
+// minDeviceSecret is the length of 128 random bits in base64.
+const minDeviceSecret = 22
+
+// visitOfLink describes the request to the use case. The device's secret is bound to the session, so that the state
+// does not show which sessions shared a browser.
+func (v *visit) visitOfLink(deviceSecret string) tickets.Visit {
+	out := tickets.Visit{Ticket: v.r.PathValue("ticket"), Request: v.id, Route: v.route}
+	if len(deviceSecret) >= minDeviceSecret {
+		out.Claim = deviceSecret + tickets.SessionOf(out.Ticket)
+	}
+	return out
+}
+
+// peek checks the link, and counts the request against its quota, which is apart from that of the token's holder.
+func (v *visit) peek(link tickets.Visit) (*tickets.Invitation, error) {
+	invitation, err := v.Tickets.Peek(v.r.Context(), link)
+	if err == nil && !v.acquire(v.sessions, "link "+invitation.Session) {
+		return nil, errTooMany
+	}
+	return invitation, err
+}
+
+// keepDevice gives the browser a secret before it redeems a link. A double tap or a lost response then yields the
+// same token, and a browser that keeps no cookies is found out before it has used up the link.
+func (v *visit) keepDevice() {
+	secret := v.cookie(deviceCookie)
+	if len(secret) < minDeviceSecret {
+		secret = rand.Text()
+	}
+	v.setCookie(deviceCookie, secret, v.root+"/start")
+}
+
+// showLink changes nothing, because message previews and virus scanners open links too.
+func (v *visit) showLink() error {
+	link := v.visitOfLink(v.cookie(deviceCookie))
+	invitation, err := v.peek(link)
+	if err != nil {
+		return err
+	}
+	if v.wantsJSON() {
+		return v.sendJSON(http.StatusOK, map[string]string{"kind": invitation.Kind})
+	}
+	v.keepDevice()
+	if invitation.Held {
+		return v.enter(link)
+	}
+	branding, err := v.Tickets.Branding(invitation.Tenant, v.language())
+	if err != nil {
+		return err
+	}
+	page := v.newPage(ui.Start, branding, v.linkPath())
+	page.Links.Start = v.linkPath()
+	describeKind(page, invitation.Kind)
+	return v.sendPage(http.StatusOK, page)
+}
+
+func (v *visit) redeem() error {
+	f, err := v.readFields()
+	if err != nil {
+		return err
+	}
+	if v.wantsJSON() {
+		return v.redeemForApp(f.DeviceSecret)
+	}
+	link := v.visitOfLink(v.cookie(deviceCookie))
+	if _, err := v.peek(link); err != nil {
+		return err
+	}
+	if link.Claim == "" {
+		return errNoToken
+	}
+	return v.enter(link)
+}
+
+// enter gives the browser its token, and sends it on to an address without the ticket.
+func (v *visit) enter(link tickets.Visit) error {
+	secret, err := v.Tickets.Redeem(v.r.Context(), link)
+	if err != nil {
+		return err
+	}
+	session := v.sessionPath(tickets.SessionOf(secret))
+	v.setCookie(tokenCookie, secret, session)
+	v.redirect(session)
+	return nil
+}
+
+func (v *visit) redeemForApp(deviceSecret string) error {
+	link := v.visitOfLink(deviceSecret)
+	if deviceSecret != "" && link.Claim == "" {
+		return problem.New(problem.BadValue, "device_secret must have at least %d random characters", minDeviceSecret)
+	}
+	if _, err := v.peek(link); err != nil {
+		return err
+	}
+	secret, err := v.Tickets.Redeem(v.r.Context(), link)
+	if err != nil {
+		return err
+	}
+	if v.caller, err = v.Tickets.Authenticate(v.r.Context(), secret); err != nil {
+		return err
+	}
+	p, err := v.progress()
+	if err != nil {
+		return err
+	}
+	return v.sendJSON(http.StatusOK, struct {
+		Token       string       `json:"token"`
+		Session     string       `json:"session"`
+		SessionPath string       `json:"session_url"`
+		State       sessionState `json:"state"`
+	}{secret, v.caller.Session, v.sessionPath(v.caller.Session), p.state()})
+}

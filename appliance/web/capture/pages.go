@@ -1,0 +1,143 @@
+package capture
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+
+	tickets "gatehouse/appliance/kyc/capture"
+	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/store/state"
+	ui "gatehouse/ui/capture"
+)
+
+func (v *visit) sendPage(status int, page *ui.View) error {
+	var html bytes.Buffer
+	if err := v.pages.Render(&html, page); err != nil {
+		return err
+	}
+	v.send(status, "text/html; charset=utf-8", html.Bytes())
+	return nil
+}
+
+// newPage returns a page with a tenant's branding. at is the link or the session that it belongs to.
+func (v *visit) newPage(s ui.State, b *tickets.Branding, at string) *ui.View {
+	page := &ui.View{State: s, Root: v.root + "/", Language: v.language(), Links: ui.Links{Page: at},
+		Brand: ui.Brand{Name: b.Name, Colour: b.Colour, Contact: b.Help}}
+	if len(b.Logo) > 0 {
+		page.Brand.Logo = at + "/logo"
+	}
+	return page
+}
+
+func describeKind(page *ui.View, kind string) {
+	page.HasDocument, page.HasSelfie, page.HasChallenge = state.NeedsDocument(kind), state.NeedsSelfie(kind), state.NeedsSelfie(kind)
+}
+
+func stateOfStep(step tickets.Step) ui.State {
+	switch step {
+	case tickets.StepSubmit:
+		return ui.Ready
+	case tickets.StepStaff:
+		return ui.StaffAsked
+	}
+	return ui.State(step)
+}
+
+// stepPage returns the page of the current step. The customer may ask for an earlier picture, and for a way out to show.
+func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
+	at := v.sessionPath(p.Session)
+	page := v.newPage(stateOfStep(p.Step), p.Branding, at)
+	describeKind(page, p.Kind)
+	page.Links.Extend = at + "/extend"
+	switch p.Step {
+	case tickets.StepChecking, tickets.StepDone:
+		return page
+	case tickets.StepStaff:
+		page.Links.Resume = at + "/resume"
+	case tickets.StepConsent:
+		page.Links.Consent, page.Terms = at+"/consent", ui.Terms{Text: p.Branding.Consent.Text, Version: p.Branding.Consent.Version}
+	default:
+		v.describeCapture(page, p, earlier)
+	}
+	page.Expires = p.Expires.Sub(v.Now())
+	page.Links.Move, page.Links.Staff = at+"/move", at+"/staff"
+	if way := ui.State(show); p.Step != tickets.StepStaff && (way == ui.Help || way == ui.Device || way == ui.Staff) {
+		page.State = way
+	}
+	return page
+}
+
+// describeCapture fills in the page of a picture, of the challenge, or of submitting.
+func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
+	at := page.Links.Page
+	indexOf := func(slot string) int {
+		return slices.IndexFunc(p.Pictures, func(q tickets.Picture) bool { return q.Slot == slot })
+	}
+	shown := indexOf(string(p.Step))
+	if shown < 0 {
+		shown = len(p.Pictures)
+	}
+	if i := indexOf(earlier); i >= 0 && i < shown && p.Pictures[i].TriesLeft > 0 {
+		shown, page.State, page.Taken = i, ui.State(earlier), true
+	}
+	for _, q := range p.Pictures[:shown] {
+		if q.TriesLeft > 0 {
+			page.Links.Previous = at + "?step=" + q.Slot
+		}
+	}
+	page.Links.Model = v.detectorPath()
+	switch {
+	case page.State == ui.Challenge:
+		page.Links.Challenge, page.Links.Skip = at+"/challenge", at+"/skip/challenge"
+		if p.challenge.State == liveness.TryAgain {
+			page.Tries = 1
+		}
+	case page.State == ui.Ready:
+		page.Links.Submit = at + "/submit"
+	case p.Pictures[shown].TriesLeft == 0:
+		page.State = ui.Staff
+	default:
+		page.Links.Upload = at + "/evidence/" + p.Pictures[shown].Slot
+		if page.Taken {
+			return
+		}
+		page.Advice = p.Retake
+		if p.CanSkipBack {
+			page.Links.Skip = at + "/skip/" + state.SlotBack
+		}
+	}
+}
+
+// refusalPage returns the page for an error. It needs neither keys nor the cluster, but uses what they can tell.
+func (v *visit) refusalPage(r *refusal, cause error) *ui.View {
+	if v.caller.Session != "" && (r.problem != "" || r.state == ui.Staff) {
+		if p, err := v.progress(); err == nil {
+			page := v.stepPage(p, v.r.PathValue("slot"), string(r.state))
+			page.Problem = r.problem
+			return page
+		}
+	}
+	branding, tenant := &tickets.Branding{}, v.caller.Tenant
+	if d, ok := errors.AsType[*tickets.Denial](cause); ok {
+		tenant = cmp.Or(d.Tenant, tenant)
+	}
+	if tenant != "" {
+		if own, err := v.Tickets.Branding(tenant, v.language()); err == nil {
+			branding = own
+		}
+	}
+	at := ""
+	if session := v.r.PathValue("session"); session != "" {
+		at = v.sessionPath(session)
+	} else if v.r.PathValue("ticket") != "" {
+		at = v.linkPath()
+	}
+	page := v.newPage(r.state, branding, at)
+	page.Brand.Logo = "" // it would be refused as well
+	if r.state == ui.Staff {
+		page.State = ui.Unavailable
+	}
+	return page
+}

@@ -1,0 +1,88 @@
+package capture
+
+import (
+	"bufio"
+	"bytes"
+	"io"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/web/envelope"
+	"gatehouse/engine/chip"
+	"gatehouse/store/state"
+)
+
+const (
+	formType = "multipart/form-data"
+	// challengeLabel takes the place of the slot in the envelope of a challenge step.
+	challengeLabel = "challenge"
+	// maxEnvelope limits an encrypted picture, which must be held in memory until its tag is checked. It fits a JPEG
+	// of 50 megapixels.
+	maxEnvelope = 24 << 20
+)
+
+// putPicture streams a picture to the use case, which tells the format by its content: browsers name it by the file's extension.
+func (v *visit) putPicture() error {
+	slot := v.r.PathValue("slot")
+	limits := state.LookupSlot(slot)
+	if limits.Kind != state.PictureSlot {
+		return problem.New(problem.BadValue, "the slot must be document_front, document_back or selfie")
+	}
+	if v.r.ContentLength > limits.MaxBytes+maxPartHeader {
+		return problem.New(problem.TooLarge, "the picture has more than %d bytes", limits.MaxBytes)
+	}
+	content, err := v.openBody(slot, maxEnvelope)
+	if kind, parameters := v.contentType(); kind == formType {
+		content, err = newForm(v.body, parameters["boundary"]).file()
+	}
+	if err != nil {
+		return err
+	}
+	picture := bufio.NewReader(content)
+	if _, err := picture.Peek(1); err == io.EOF {
+		return errNoFile
+	} else if err != nil {
+		return err
+	}
+	return v.nextUnless(v.Tickets.Put(v.r.Context(), v.caller, session.Upload{Slot: slot, Body: picture}))
+}
+
+// putChip stores one reading of the document's chip, which only an app can make.
+func (v *visit) putChip() error {
+	parts, err := v.openForm(state.SlotChip, chip.MaxSize+maxChipParts*maxPartHeader)
+	if err != nil {
+		return err
+	}
+	files, err := parts.chip(&v.claim)
+	if err != nil {
+		return err
+	}
+	return v.nextUnless(v.Tickets.Put(v.r.Context(), v.caller, session.Upload{Slot: state.SlotChip, Chip: files}))
+}
+
+// openForm returns the multipart body of a request, which may be in an envelope.
+func (v *visit) openForm(label string, most int) (*form, error) {
+	kind, parameters := v.contentType()
+	if kind != formType && kind != envelope.MediaType || parameters["boundary"] == "" {
+		return nil, problem.New(problem.Malformed, "the Content-Type must be %s or %s, with a boundary", formType, envelope.MediaType)
+	}
+	content, err := v.openBody(label, most)
+	return newForm(content, parameters["boundary"]), err
+}
+
+// openBody returns the request's body. If that is an envelope of at most most bytes, it returns the content.
+func (v *visit) openBody(label string, most int) (io.Reader, error) {
+	if kind, _ := v.contentType(); kind != envelope.MediaType {
+		return v.body, nil
+	}
+	sealed, err := v.claim.readAll(v.body, "the encrypted body", most)
+	if err != nil {
+		return nil, err
+	}
+	seed, err := v.Tickets.UploadSecret(v.caller)
+	if err != nil {
+		return nil, err
+	}
+	content, err := envelope.Seed(seed).Open(v.caller.Session, label, sealed)
+	return bytes.NewReader(content), err
+}
