@@ -13,7 +13,6 @@ type Brand struct {
 	Name    string
 	Colour  string // "#rrggbb"
 	Logo    string // URL
-	Privacy string // URL of the privacy notice
 	Contact string // how to reach the staff, as plain text
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,7 +14,7 @@ import (
 )
 
 // maxLabel is the longest consent text that serves as the label of the checkbox. A longer one stands above it.
-const maxLabel = 240
+const maxLabel = 400
 
 // data is what the templates see: a view, and the methods that derive the rest from it.
 type data struct {
@@ -108,6 +109,22 @@ func (d *data) Progress() *progress {
 
 // HasLongTerms reports whether the consent text needs a block of its own.
 func (d *data) HasLongTerms() bool { return utf8.RuneCountInString(d.Terms.Text) > maxLabel }
+
+// webAddress matches an https URL, without the punctuation of the sentence around it.
+var webAddress = regexp.MustCompile(`https://[^\s<>"]*[\pL\pN/=]`)
+
+// passage is plain text, and the URL that follows it, if any.
+type passage struct{ Text, URL string }
+
+// TermsPassages splits the consent text at its URLs, so that a tenant can link to its privacy notice.
+func (d *data) TermsPassages() (all []passage) {
+	text, start := d.Terms.Text, 0
+	for _, at := range webAddress.FindAllStringIndex(text, -1) {
+		all = append(all, passage{text[start:at[0]], text[at[0]:at[1]]})
+		start = at[1]
+	}
+	return append(all, passage{Text: text[start:]})
+}
 
 // QR returns the QR code of the link for another device as a URL.
 func (d *data) QR() template.URL {

@@ -66,6 +66,7 @@ type View struct {
 	// The steps that this kind of session has.
 	HasDocument, HasSelfie, HasChallenge bool
 
+	IsTest  bool // the tenant accepts only specimens
 	Terms   Terms
 	Problem Problem
 	Advice  string        // why this step's picture must be taken again, in Language
@@ -77,8 +78,9 @@ type View struct {
 
 // Terms is what the customer consents to.
 type Terms struct {
-	Text    string // the tenant's; if empty, the built-in text
-	Version string // sent back in the field "version"
+	Text     string // plain text; an https URL in it becomes a link
+	Language string // of the text, if it differs from the page's
+	Version  string // sent back in the field "version"
 }
 
 // Move is a link for another device.
@@ -94,6 +96,8 @@ type Links struct {
 	Page string
 	// Previous shows the step before this one.
 	Previous string
+	// Return leads to the tenant's own site at the end.
+	Return string
 
 	// The remaining URLs take a POST of a form, and redirect.
 	Start   string // with "lang"

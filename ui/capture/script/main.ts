@@ -1,9 +1,11 @@
 // Enhances the page that the server rendered. Without this script, every step but the challenge works by upload.
 
-import { element, pageURL, state, text } from "./page.ts";
-import { watch } from "./watch.ts";
+import { runChallengeStep } from "./movements";
+import { element, pageURL, state, text } from "./page";
+import { runPhotoStep } from "./photo";
+import { watch } from "./watch";
 
-/** offerCopy lets the customer copy the link for another device. */
+/** Lets the customer copy the link for another device. */
 function offerCopy(link: HTMLInputElement): void {
   const button = element("#copy");
   link.addEventListener("focus", () => link.select());
@@ -14,10 +16,12 @@ function offerCopy(link: HTMLInputElement): void {
       () => link.focus(),
     ),
   );
-  // This page answers a POST, which a reload must not repeat: it would revoke the link that is shown.
+  // This page answers a POST, which a reload would offer to repeat.
   history.replaceState(null, "", `${pageURL}?show=device`);
 }
 
 watch();
+if (state === "challenge") runChallengeStep();
+else if (document.querySelector("#upload")) runPhotoStep();
 const link = document.querySelector<HTMLInputElement>("#link");
 if (link) offerCopy(link);

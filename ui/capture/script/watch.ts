@@ -1,11 +1,11 @@
 // Keeps the page in step with the session, which another tab, another device, the staff or the clock may change.
 
-import { advance, element, pageURL, state } from "./page.ts";
+import { advance, element, pageURL, state } from "./page";
 
 const endings = ["expired", "used", "moved", "cancelled", "no_cookie", "done"];
 const warningSeconds = 120;
 
-/** check loads the session's state if it is no longer the one shown. It ignores failures, because it runs again. */
+/** Loads the session's state if it is no longer the one shown. It ignores failures, because it runs again. */
 async function check(): Promise<void> {
   try {
     const response = await fetch(pageURL + location.search, { headers: { Accept: "text/html" }, cache: "no-store" });
@@ -17,7 +17,7 @@ async function check(): Promise<void> {
   }
 }
 
-/** poll checks at growing intervals while the page is visible. */
+/** Checks at growing intervals while the page is visible. */
 function poll(milliseconds: number): void {
   setTimeout(async () => {
     if (!document.hidden) await check();
@@ -25,7 +25,7 @@ function poll(milliseconds: number): void {
   }, milliseconds);
 }
 
-/** watchConnection says when the device is offline, and then holds back what would end on the browser's error page. */
+/** Says when the device is offline, and then holds back what would end on the browser's error page. */
 function watchConnection(): void {
   const notice = element("#offline");
   addEventListener("offline", () => (notice.hidden = false));
@@ -40,7 +40,7 @@ function watchConnection(): void {
   for (const link of Array.from(document.links)) link.addEventListener("click", holdBack);
 }
 
-/** watchExpiry warns before the token expires, and extends it without losing a photo that was not sent yet. */
+/** Warns before the token expires, and extends it without losing a photo that was not sent yet. */
 function watchExpiry(form: HTMLFormElement): void {
   let timer = 0;
   const schedule = (seconds: number): void => {
@@ -71,15 +71,16 @@ function watchExpiry(form: HTMLFormElement): void {
   schedule(Number(form.dataset.seconds));
 }
 
-/** watch starts everything in this file that the state needs. */
+/** Starts everything in this file that the state needs. */
 export function watch(): void {
   watchConnection();
   // A page from the back-forward cache has lost its camera, and may be steps behind.
   addEventListener("pageshow", (event) => event.persisted && location.reload());
   if (state === "start" || (endings.includes(state) && state !== "done")) return;
   document.addEventListener("visibilitychange", () => document.hidden || check());
-  if (state === "checking") poll(700);
-  if (state === "unavailable" || document.querySelector("#qr")) poll(3000);
   const expiry = document.querySelector<HTMLFormElement>("#expiry");
-  if (expiry && state !== "done" && state !== "staff_asked") watchExpiry(expiry);
+  // Every request extends the token, so a page that polls needs no warning.
+  if (state === "checking") poll(700);
+  else if (state === "unavailable" || document.querySelector("#qr")) poll(2000);
+  else if (expiry && state !== "staff_asked") watchExpiry(expiry);
 }

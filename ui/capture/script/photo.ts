@@ -1,0 +1,93 @@
+// The steps that take one picture: the document's sides and the selfie.
+
+import { guide } from "./guidance";
+import { advance, element, showProblem, state, text } from "./page";
+import { Stage } from "./stage";
+import { compress, upload } from "./upload";
+import { sleep } from "./wait";
+
+/** A scan of a whole A4 page at 300 dpi keeps its size, because the document fills only a part of it. */
+const maxSide = { document: 3600, face: 2000 };
+/** How long the shutter rests, so that the customer can turn the card over or correct what made them retake. */
+const restMs = 2000;
+
+/** Runs a photo step. */
+export function runPhotoStep(): void {
+  const subject = state === "selfie" ? "face" : "document";
+  const input = element<HTMLInputElement>("#picture");
+  const preview = element<HTMLImageElement>("#preview");
+  let picture: Blob | undefined;
+  let needsRest = state === "document_back";
+  let task = new AbortController();
+
+  /** Ends the guidance or the upload, and returns the signal for what follows. */
+  const nextTask = (): AbortSignal => {
+    task.abort();
+    return (task = new AbortController()).signal;
+  };
+  const run = (work: (signal: AbortSignal) => Promise<void>): void => {
+    const signal = nextTask();
+    work(signal).catch((error) => signal.aborted || console.warn(error)); // the buttons still work
+  };
+
+  const stage = new Stage(subject, (isLive) => {
+    if (!isLive) return void nextTask();
+    stage.enter("live");
+    run(async (signal) => {
+      if (needsRest) await sleep(restMs, signal);
+      await guide(stage.camera, { detector: stage.detector, signal, advise: (advice) => stage.advise(advice) });
+      show(await stage.camera.photograph());
+    });
+  });
+
+  const show = (taken: Blob, name = ""): void => {
+    nextTask();
+    picture = taken;
+    stage.camera.stop();
+    stage.enter("preview");
+    element("#file bdi").textContent = name;
+    URL.revokeObjectURL(preview.src);
+    preview.src = URL.createObjectURL(taken);
+    stage.hint(text(`status.check_${subject}`));
+    stage.say(text(`status.check_${subject}`));
+  };
+
+  const send = async (taken: Blob, signal: AbortSignal): Promise<void> => {
+    showProblem(null);
+    stage.enter("sending");
+    stage.hint(text("status.sending"), "upload");
+    const url = element<HTMLFormElement>("#upload").action;
+    const result = await upload(url, await compress(taken, maxSide[subject]), signal, () => stage.hint(text("status.retrying"), "rotate", "warn"));
+    if (result === "next") return advance();
+    if (result === "no_tries") return advance("?show=staff");
+    stage.enter("preview");
+    showProblem(result);
+  };
+
+  // A file that the browser cannot show, such as a PDF, is shown by its name.
+  preview.addEventListener("error", () => {
+    preview.removeAttribute("src");
+    if (stage.phase === "preview") stage.hint("");
+  });
+  element("#shutter").addEventListener("click", () => stage.phase === "live" && run(async () => show(await stage.camera.photograph())));
+  element("#use").addEventListener("click", () => {
+    const taken = picture;
+    if (taken && stage.phase === "preview") run((signal) => send(taken, signal));
+  });
+  element("#retake").addEventListener("click", () => {
+    nextTask();
+    needsRest = true;
+    stage.start();
+  });
+  element("#choose").addEventListener("click", () => {
+    input.value = ""; // so that the same file can be chosen again
+    input.click();
+  });
+  input.addEventListener("change", () => {
+    const file = input.files?.[0];
+    if (!file) return;
+    showProblem(null);
+    show(file, file.name);
+  });
+  stage.start();
+}
