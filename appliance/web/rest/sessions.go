@@ -71,7 +71,7 @@ func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request,
 	case in.Priority != nil && !in.Priority.Valid():
 		return bad("priority", "priority must be interactive or batch")
 	case in.Consent == api.Consent{} && in.Capture == nil:
-		return out, problem.New(problem.Malformed, "consent is missing").WithField("consent").
+		return out, problem.New(problem.BadValue, "consent is missing").WithField("consent").
 			WithAdvice("send the consent, or ask for a capture link, on whose page the customer consents")
 	case in.Consent != api.Consent{}:
 		var err error
