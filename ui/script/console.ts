@@ -6,6 +6,7 @@ import "./carry";
 import "./draft";
 import "./page";
 import "./passkey";
+import "./picture";
 import "./zone";
 
 begin();

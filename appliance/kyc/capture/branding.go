@@ -3,7 +3,6 @@ package capture
 import (
 	"cmp"
 	"crypto/sha256"
-	"encoding/base64"
 	"encoding/hex"
 	"fmt"
 	"maps"
@@ -53,7 +52,7 @@ func (s *Service) Branding(tenant, language string) (*Branding, error) {
 		return nil, err
 	}
 	in, page := all.Negotiate(language), settings.Capture
-	logo, err := base64.StdEncoding.DecodeString(page.Logo)
+	logo, err := page.LogoPNG()
 	if err != nil {
 		return nil, fmt.Errorf("reading the tenant's logo: %w", err)
 	}

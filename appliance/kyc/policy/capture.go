@@ -1,5 +1,34 @@
 package policy
 
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"image/png"
+	"maps"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"gatehouse/appliance/base/strictyaml"
+	"gatehouse/appliance/kyc/ruleset/customer"
+)
+
+const (
+	// maxLogoBytes leaves a third of the settings document for everything else.
+	maxLogoBytes = 32 << 10
+	// maxLogoSide is far more pixels than the page's header shows on any phone.
+	maxLogoSide = 2048
+	// maxConsent is about two pages, in characters.
+	maxConsent = 6000
+	// maxReturnURL is the longest URL, in bytes, that browsers and proxies accept.
+	maxReturnURL = 2048
+)
+
 // Capture holds what the capture page shows besides the tenant's name and colour.
 type Capture struct {
 	Logo      string `json:"logo"`       // a PNG file, in base64
@@ -15,6 +44,11 @@ type ConsentText struct {
 	Text    string `json:"text"`
 }
 
+var consentVersionPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
+
+// IsConsentVersion reports whether s can name the version of a consent text.
+func IsConsentVersion(s string) bool { return consentVersionPattern.MatchString(s) }
+
 // Settings returns a tenant's active settings, which the caller must not change.
 func (k *Manager) Settings(tenant string) (*Settings, error) {
 	d, err := k.loadDocuments(tenant)
@@ -22,4 +56,67 @@ func (k *Manager) Settings(tenant string) (*Settings, error) {
 		return nil, err
 	}
 	return d.Settings, nil
+}
+
+// LogoPNG returns the logo's file, or nothing if there is none. The setting may have line breaks, or be a data URL.
+func (c *Capture) LogoPNG() ([]byte, error) {
+	return base64.StdEncoding.DecodeString(strings.Join(strings.Fields(strings.TrimPrefix(c.Logo, "data:image/png;base64,")), ""))
+}
+
+func (c *Capture) check(d *strictyaml.Document) {
+	if err := c.checkLogo(); err != nil {
+		d.AddMistake("capture/logo", "%v", err)
+	}
+	if wrong := checkPlainText(c.Help, maxText); wrong != "" && c.Help != "" {
+		d.AddMistake("capture/help", "help %s", wrong)
+	}
+	if u, err := url.Parse(c.ReturnURL); c.ReturnURL != "" &&
+		(err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || len(c.ReturnURL) > maxReturnURL) {
+		d.AddMistake("capture/return_url", "return_url must be an address such as https://bank.example/welcome, without a password")
+	}
+	if len(c.Consent) == 0 {
+		return
+	}
+	known, err := customer.Read()
+	if err != nil {
+		d.AddMistake("capture/consent", "%v", err)
+		return
+	}
+	for _, language := range slices.Sorted(maps.Keys(c.Consent)) {
+		at, one := "capture/consent/"+language, c.Consent[language]
+		switch {
+		case known.Lookup(language) == nil:
+			d.AddMistake(at, "language %.20q must be one of %s", language, strings.Join(known.Tags(), ", "))
+		case !IsConsentVersion(one.Version):
+			d.AddMistake(at+"/version", "version must have 1 to 64 letters, digits, dots, hyphens or underscores, such as 2026-03")
+		case strings.TrimSpace(one.Text) == "" || utf8.RuneCountInString(one.Text) > maxConsent:
+			d.AddMistake(at+"/text", "text must have 1 to %d characters", maxConsent)
+		case strings.ContainsFunc(one.Text, func(r rune) bool { return unicode.IsControl(r) && !unicode.IsSpace(r) }):
+			d.AddMistake(at+"/text", "text must not have control characters")
+		}
+	}
+}
+
+func (c *Capture) checkLogo() error {
+	if c.Logo == "" {
+		return nil
+	}
+	b, err := c.LogoPNG()
+	if err != nil {
+		return errors.New("logo must be a PNG file in base64, as 'base64 logo.png' prints it")
+	}
+	if len(b) > maxLogoBytes {
+		return fmt.Errorf("the logo is larger than %d KiB: save it about 100 pixels high", maxLogoBytes>>10)
+	}
+	size, err := png.DecodeConfig(bytes.NewReader(b))
+	if err == nil && max(size.Width, size.Height) > maxLogoSide {
+		return fmt.Errorf("the logo has %d × %d pixels, at most %d a side are allowed", size.Width, size.Height, maxLogoSide)
+	}
+	if err == nil {
+		_, err = png.Decode(bytes.NewReader(b))
+	}
+	if err != nil {
+		return errors.New("the logo is not a complete PNG file: save it as PNG, and encode the whole file")
+	}
+	return nil
 }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -40,6 +41,8 @@ const (
 	Choice  InputKind = "choice"
 	Several InputKind = "several" // some of the choices, separated by commas
 	Codes   InputKind = "codes"   // upper-case words, separated by commas or spaces
+	Prose   InputKind = "prose"   // paragraphs
+	Picture InputKind = "picture" // a file in base64
 	YAML    InputKind = "yaml"    // an object, written on several lines
 )
 
@@ -102,6 +105,8 @@ func (in *Input) normalise(text string) string {
 		if text != on {
 			return ""
 		}
+	case Prose, Picture:
+		return strings.ReplaceAll(text, "\r\n", "\n")
 	case Several:
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(Words(text)))), ", ")
 	case Codes:
@@ -160,6 +165,9 @@ func (in *Input) describe(text string) string {
 	switch {
 	case in.Kind == Choice:
 		return ChoiceName(text)
+	case in.Kind == Picture && text != "":
+		sum := sha256.Sum256([]byte(text))
+		return fmt.Sprintf("picture %x", sum[:4])
 	case text == "" || in.Unit == "":
 		return text
 	case in.Kind == Rate:

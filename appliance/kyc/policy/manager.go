@@ -365,4 +365,8 @@ format: 1
 #   name: Specimen Bank
 #   colour: "#14507a"           # behind white text
 #   texts: {en: {document.expired: Please bring a valid document.}}
+# capture:                      # the page on the customer's own phone
+#   help: Call 0800 123 456.
+#   return_url: https://bank.example/welcome
+#   consent: {en: {version: "2026-03", text: I agree that ...}}
 `

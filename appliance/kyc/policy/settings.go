@@ -192,6 +192,7 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 		connector.Check(d, s.Connectors, around.Address)
 	}
 	s.Branding.check(d)
+	s.Capture.check(d)
 }
 
 func (s *Settings) checkScreening(d *strictyaml.Document) {
@@ -258,6 +259,10 @@ func documentFilter(all []AcceptedDocument) func(kind, issuer string) bool {
 			return t.Type == kind && (len(t.Issuers) == 0 || issuer == "" || slices.Contains(t.Issuers, issuer))
 		})
 	}
+}
+
+func (s *Settings) subscribesTo(event string) bool {
+	return s.Webhooks != nil && slices.ContainsFunc(*s.Webhooks, func(w Webhook) bool { return slices.Contains(w.Events, event) })
 }
 
 func (s *Settings) checkWebhooks(d *strictyaml.Document, address func(string) error) {

@@ -128,6 +128,8 @@ func settingControl(in *policy.Input, value string) ui.SettingInput {
 		}
 	case in.Kind == policy.YAML:
 		c.Control = "lines"
+	case in.Kind == policy.Prose, in.Kind == policy.Picture:
+		c.Control = string(in.Kind)
 	case in.Kind == policy.Text:
 		c.Suggest = len(in.Choices) > 0
 	case len(in.Choices) > 0:

@@ -9,7 +9,6 @@ import (
 	"io"
 	"mime"
 	"net/http"
-	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/cluster/replica"
@@ -56,8 +56,6 @@ func (s *Server) CreateSession(w http.ResponseWriter, r *http.Request, params ap
 		return writeJSON(w, http.StatusCreated, sessionResponse(made, s.responseOptionsFor(r)))
 	})
 }
-
-var textVersionPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 
 // ParseSessionRequest validates and converts a request for a new session.
 func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request, error) {
@@ -122,7 +120,7 @@ func parseConsent(in api.Consent, prefix string, now time.Time) (*command.Consen
 		return nil, problem.New(problem.BadValue, "%s", detail).WithField(prefix + field)
 	}
 	switch {
-	case !textVersionPattern.MatchString(in.TextVersion):
+	case !policy.IsConsentVersion(in.TextVersion):
 		return bad("text_version", "text_version must have 1 to 64 characters: letters, digits, '.', '_' or '-'")
 	case !in.Channel.Valid():
 		return bad("channel", "channel must be branch, web, app, phone or paper")
