@@ -2156,6 +2156,7 @@ paths:
       operationId: issueCaptureLink
       x-roles: [operator]
       x-audit: session.link.issue
+      x-client: IssueCaptureLink
       tags: [sessions]
       summary: Issue a link with which the customer takes the pictures
       description: |
@@ -2187,6 +2188,7 @@ paths:
       operationId: recordConsent
       x-roles: [operator]
       x-audit: consent.record
+      x-client: RecordConsent
       tags: [sessions]
       summary: Record the consent of a session that was created without one
       description: |
