@@ -24,6 +24,8 @@ type Session struct {
 	MayBlock  bool
 	Erased    bool
 
+	Kind SessionKind
+	FaceSession string // of a re-authentication
 	Monitoring bool // it is a monitoring record
 	Screening  ScreeningHistory
 }
@@ -100,4 +102,10 @@ type Picture struct {
 	Note   string
 	Path   string
 	Face   bool // a face crop, aligned by the eyes
+}
+
+// SessionKind describes a session that does not verify a person. It is empty for one that does.
+type SessionKind struct {
+	Name, Caveat string
+	NoDocument   bool
 }

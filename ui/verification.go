@@ -17,6 +17,8 @@ type FileField struct {
 // NewVerification is the form with which staff upload a customer's pictures.
 type NewVerification struct {
 	Form
+	Kind SessionKind
+	Kinds []Option
 	Reference, ExpectedName, ExpectedBirth FormValue
 	Consent, Version, Channel, When, Day   FormValue
 	Channels                               []Option
@@ -37,7 +39,7 @@ type Progress struct {
 	Reasons             []Reason
 	NotScreened         string
 	Case                string // empty unless there is one that the user may open
-	MayUpload           bool
+	MayUpload, MayCancel bool
 	Files               []FileField // those that the session waits for
 	Formats             string
 	Expires             time.Time

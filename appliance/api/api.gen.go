@@ -828,13 +828,19 @@ func (e SessionFilter) Valid() bool {
 
 // Defines values for SessionKind.
 const (
-	SessionKindIdentity SessionKind = "identity"
+	SessionKindDocument         SessionKind = "document"
+	SessionKindIdentity         SessionKind = "identity"
+	SessionKindReauthentication SessionKind = "reauthentication"
 )
 
 // Valid indicates whether the value is a known member of the SessionKind enum.
 func (e SessionKind) Valid() bool {
 	switch e {
+	case SessionKindDocument:
+		return true
 	case SessionKindIdentity:
+		return true
+	case SessionKindReauthentication:
 		return true
 	default:
 		return false
@@ -1155,12 +1161,12 @@ type Assurance struct {
 	// CloningExcluded Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
 
-	// Document How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with
+	// Document How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication
 	//
 	// Example: visual
 	Document string `json:"document"`
 
-	// Presence What shows that the person was there. `uploaded_photo`: a photograph that the client supplied, with passive liveness
+	// Presence What shows that the person was there. `none`: nothing, in a document check. `uploaded_photo`: a photograph that the client supplied, with passive liveness
 	//
 	// Example: uploaded_photo
 	Presence string `json:"presence"`
@@ -3382,6 +3388,9 @@ type Result struct {
 	// Face What was measured on the face
 	Face FaceData `json:"face"`
 
+	// Kind Of the session. With `reauthentication`, `document` is empty
+	Kind *string `json:"kind,omitempty"`
+
 	// Likeness The results for each list that was searched. In the result of a verification, as of the time of the decision
 	Likeness *FaceSearch `json:"likeness,omitempty"`
 
@@ -3804,6 +3813,9 @@ type Session struct {
 	Evidence  []Evidence `json:"evidence"`
 	ExpiresAt time.Time  `json:"expires_at"`
 
+	// FaceSession Of a re-authentication: the identity verification whose face it is compared with
+	FaceSession *string `json:"face_session,omitempty"`
+
 	// Failure Why it failed or was returned
 	Failure    *string    `json:"failure,omitempty"`
 	FinishedAt *time.Time `json:"finished_at,omitempty"`
@@ -3844,7 +3856,7 @@ type SessionEvent struct {
 // SessionFilter Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`
 type SessionFilter string
 
-// SessionKind defines model for SessionKind.
+// SessionKind `identity`: a document and a selfie; only this verifies a person. `reauthentication`: a selfie, compared with the face of the customer's approved identity verification. `document`: a document alone
 type SessionKind string
 
 // SessionOrder defines model for SessionOrder.
@@ -3861,7 +3873,9 @@ type SessionRequest struct {
 
 	// Expected Whom you expect the document to name; a mismatch goes to review. Stored encrypted, and erased with the person
 	Expected *ExpectedIdentity `json:"expected,omitempty"`
-	Kind     SessionKind       `json:"kind"`
+
+	// Kind `identity`: a document and a selfie; only this verifies a person. `reauthentication`: a selfie, compared with the face of the customer's approved identity verification. `document`: a document alone
+	Kind SessionKind `json:"kind"`
 
 	// Metadata Your own data about the session, stored encrypted: at most 16 pairs. Keys have 1 to 32 characters: a to z, 0 to 9 and _. Values have 1 to 256 characters, and can be searched for exactly. Absent in lists
 	Metadata *Metadata `json:"metadata,omitempty"`
@@ -4046,34 +4060,49 @@ type StatisticsPeriod struct {
 
 // StatisticsTotals Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
 type StatisticsTotals struct {
-	AddedBytes          int64    `json:"added_bytes"`
-	ApprovalRate        *float64 `json:"approval_rate,omitempty"`
-	Approved            int64    `json:"approved"`
-	Attacks             *int64   `json:"attacks,omitempty"`
+	AddedBytes   int64    `json:"added_bytes"`
+	ApprovalRate *float64 `json:"approval_rate,omitempty"`
+	Approved     int64    `json:"approved"`
+	Attacks      *int64   `json:"attacks,omitempty"`
+
+	// Cancelled Those of `expired` that were cancelled
+	Cancelled           int64    `json:"cancelled"`
 	ComputeSeconds      float64  `json:"compute_seconds"`
 	DeadlineRate        *float64 `json:"deadline_rate,omitempty"`
 	DeadlinesMet        int64    `json:"deadlines_met"`
 	DecideMedianSeconds *float64 `json:"decide_median_seconds,omitempty"`
 	DecideP90Seconds    *float64 `json:"decide_p90_seconds,omitempty"`
-	ErrorRate           *float64 `json:"error_rate,omitempty"`
-	Errors              int64    `json:"errors"`
-	Expired             int64    `json:"expired"`
-	Failed              int64    `json:"failed"`
-	OtherDecisions      int64    `json:"other_decisions"`
-	Rejected            int64    `json:"rejected"`
-	RejectionRate       *float64 `json:"rejection_rate,omitempty"`
-	ResultMedianSeconds *float64 `json:"result_median_seconds,omitempty"`
-	ResultP90Seconds    *float64 `json:"result_p90_seconds,omitempty"`
-	RetakeRate          *float64 `json:"retake_rate,omitempty"`
-	Retaken             int64    `json:"retaken"`
-	Review              int64    `json:"review"`
-	ReviewApproved      int64    `json:"review_approved"`
-	ReviewMinutes       float64  `json:"review_minutes"`
-	ReviewRate          *float64 `json:"review_rate,omitempty"`
-	ReviewRejected      int64    `json:"review_rejected"`
-	Started             int64    `json:"started"`
-	Suspected           *int64   `json:"suspected,omitempty"`
-	Verifications       int64    `json:"verifications"`
+
+	// DocumentChecks Those of `verifications` that checked only a document
+	DocumentChecks int64 `json:"document_checks"`
+
+	// DocumentChecksApproved Those of `approved` that checked only a document
+	DocumentChecksApproved int64    `json:"document_checks_approved"`
+	ErrorRate              *float64 `json:"error_rate,omitempty"`
+	Errors                 int64    `json:"errors"`
+	Expired                int64    `json:"expired"`
+	Failed                 int64    `json:"failed"`
+	OtherDecisions         int64    `json:"other_decisions"`
+
+	// Reauthentications Those of `verifications` that were re-authentications
+	Reauthentications int64 `json:"reauthentications"`
+
+	// ReauthenticationsApproved Those of `approved` that were re-authentications
+	ReauthenticationsApproved int64    `json:"reauthentications_approved"`
+	Rejected                  int64    `json:"rejected"`
+	RejectionRate             *float64 `json:"rejection_rate,omitempty"`
+	ResultMedianSeconds       *float64 `json:"result_median_seconds,omitempty"`
+	ResultP90Seconds          *float64 `json:"result_p90_seconds,omitempty"`
+	RetakeRate                *float64 `json:"retake_rate,omitempty"`
+	Retaken                   int64    `json:"retaken"`
+	Review                    int64    `json:"review"`
+	ReviewApproved            int64    `json:"review_approved"`
+	ReviewMinutes             float64  `json:"review_minutes"`
+	ReviewRate                *float64 `json:"review_rate,omitempty"`
+	ReviewRejected            int64    `json:"review_rejected"`
+	Started                   int64    `json:"started"`
+	Suspected                 *int64   `json:"suspected,omitempty"`
+	Verifications             int64    `json:"verifications"`
 }
 
 // Status defines model for Status.
@@ -4454,6 +4483,11 @@ type UndeliveredEvent struct {
 	Type        string    `json:"type"`
 }
 
+// Unlocked defines model for Unlocked.
+type Unlocked struct {
+	Subject string `json:"subject"`
+}
+
 // UnsealRequest Exactly one member is required.
 type UnsealRequest struct {
 	File       *bool   `json:"file,omitempty"`
@@ -4523,13 +4557,13 @@ type Users struct {
 	Users []User  `json:"users"`
 }
 
-// VerificationForm defines model for VerificationForm.
+// VerificationForm `document_front` and `selfie` are required, except that the kind `reauthentication` takes no document and the kind `document` no selfie
 type VerificationForm struct {
 	// Chip EF.SOD, DG1, DG2 and any other data groups, each exactly as it was read. They are told apart by their tags. At most 1 MiB each and 2 MiB together
 	Chip          *[][]byte `json:"chip,omitempty"`
 	DocumentBack  *[]byte   `json:"document_back,omitempty"`
-	DocumentFront []byte    `json:"document_front"`
-	Selfie        []byte    `json:"selfie"`
+	DocumentFront *[]byte   `json:"document_front,omitempty"`
+	Selfie        *[]byte   `json:"selfie,omitempty"`
 
 	// Session `consent` is required unless there is `capture`; the customer then consents on the capture page
 	Session SessionRequest `json:"session"`
@@ -5124,6 +5158,7 @@ type ListSessionsParams struct {
 	// SubjectRef Your reference for the person
 	SubjectRef *string        `form:"subject_ref,omitempty" json:"subject_ref,omitempty"`
 	State      *SessionFilter `form:"state,omitempty" json:"state,omitempty"`
+	Kind       *SessionKind   `form:"kind,omitempty" json:"kind,omitempty"`
 
 	// Monitored Only the monitoring records of customers from a file, in any state. For reviewers and compliance
 	Monitored *bool `form:"monitored,omitempty" json:"monitored,omitempty"`

@@ -1988,6 +1988,7 @@ paths:
         - {$ref: "#/components/parameters/Limit"}
         - {name: subject_ref, in: query, description: Your reference for the person, schema: {type: string, minLength: 1, maxLength: 256}}
         - {name: state, in: query, schema: {$ref: "#/components/schemas/SessionFilter"}}
+        - {name: kind, in: query, schema: {$ref: "#/components/schemas/SessionKind"}}
         - {name: monitored, in: query, description: "Only the monitoring records of customers from a file, in any state. For reviewers and compliance", schema: {type: boolean}}
         - {name: outcome, in: query, description: Of the decision, schema: {$ref: "#/components/schemas/DecisionOutcome"}}
         - {name: created_after, in: query, description: Created at this time or later, schema: {type: string, format: date-time}}
@@ -2033,6 +2034,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2296,6 +2298,29 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/cancel:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}, {$ref: "#/components/parameters/SessionID"}]
+    post:
+      operationId: cancelSession
+      x-roles: [operator]
+      x-audit: session.cancel
+      x-client: CancelSession
+      tags: [sessions]
+      summary: Cancel a session that waits for pictures
+      description: |
+        The session ends as if it had expired, and its capture link stops working. Has no further
+        effect if it has expired or was cancelled already. A session that is submitted, decided
+        or has a case cannot be cancelled.
+      responses:
+        "200": {description: Ended, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/events:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}]
     get:
@@ -2409,6 +2434,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "409": {$ref: "#/components/responses/Conflict"}
         "410": {$ref: "#/components/responses/Erased"}
+        "404": {$ref: "#/components/responses/NotFound"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2580,6 +2606,25 @@ paths:
         - {name: reason, in: query, required: true, schema: {$ref: "#/components/schemas/ErasureReason"}}
       responses:
         "200": {description: Erased, content: {application/json: {schema: {$ref: "#/components/schemas/Erasure"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/subjects/{subject}/unlock:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SubjectID"}]
+    post:
+      operationId: unlockSubject
+      x-roles: [reviewer, compliance]
+      x-audit: subject.unlock
+      x-client: UnlockSubject
+      tags: [sessions]
+      summary: Give a customer all attempts at re-authentication back
+      responses:
+        "200": {description: Unlocked, content: {application/json: {schema: {$ref: "#/components/schemas/Unlocked"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -4776,7 +4821,7 @@ components:
     StatisticsTotals:
       type: object
       description: Rates range from 0 to 1. A rate or time is absent if there is nothing to compute it from.
-      required: [started, verifications, approved, review, rejected, retaken, expired, failed, errors, review_approved, review_rejected, deadlines_met, other_decisions, added_bytes, compute_seconds, review_minutes]
+      required: [started, verifications, approved, review, rejected, retaken, expired, cancelled, reauthentications, reauthentications_approved, document_checks, document_checks_approved, failed, errors, review_approved, review_rejected, deadlines_met, other_decisions, added_bytes, compute_seconds, review_minutes]
       properties:
         started: {type: integer, format: int64}
         verifications: {type: integer, format: int64}
@@ -4785,6 +4830,11 @@ components:
         rejected: {type: integer, format: int64}
         retaken: {type: integer, format: int64}
         expired: {type: integer, format: int64}
+        cancelled: {type: integer, format: int64, description: "Those of `expired` that were cancelled"}
+        reauthentications: {type: integer, format: int64, description: "Those of `verifications` that were re-authentications"}
+        reauthentications_approved: {type: integer, format: int64, description: "Those of `approved` that were re-authentications"}
+        document_checks: {type: integer, format: int64, description: "Those of `verifications` that checked only a document"}
+        document_checks_approved: {type: integer, format: int64, description: "Those of `approved` that checked only a document"}
         failed: {type: integer, format: int64}
         errors: {type: integer, format: int64}
         review_approved: {type: integer, format: int64}
@@ -5280,6 +5330,7 @@ components:
         subject_ref: {type: string, minLength: 1, maxLength: 256, description: "Your reference for the person; stored encrypted, and looked up by a keyed hash, in Unicode's composed form and without outer white space. Without it, a returning customer is recognised only if both the face and the document are the same"}
         consent: {$ref: "#/components/schemas/Consent"}
         capture: {$ref: "#/components/schemas/CaptureRequest"}
+        subject: {type: string, maxLength: 64, description: "Only for `reauthentication`, in place of `subject_ref`: the `subject` of an earlier session"}
         priority: {$ref: "#/components/schemas/SessionPriority"}
         metadata: {$ref: "#/components/schemas/Metadata"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
@@ -5297,6 +5348,7 @@ components:
         submitted_at: {type: string, format: date-time}
         finished_at: {type: string, format: date-time}
         cancelled_at: {type: string, format: date-time}
+        face_session: {type: string, description: "Of a re-authentication: the identity verification whose face it is compared with"}
         evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
         chip: {$ref: "#/components/schemas/Chip"}
         capture: {$ref: "#/components/schemas/CaptureProgress"}
@@ -5378,9 +5430,9 @@ components:
       description: What a decision rests on. Later releases add values for stronger evidence
       required: [document, presence]
       properties:
-        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with", example: visual}
+        document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication", example: visual}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
-        presence: {type: string, description: "What shows that the person was there. `uploaded_photo`: a photograph that the client supplied, with passive liveness", example: uploaded_photo}
+        presence: {type: string, description: "What shows that the person was there. `none`: nothing, in a document check. `uploaded_photo`: a photograph that the client supplied, with passive liveness", example: uploaded_photo}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
     ChipReport:
       type: object
@@ -5443,6 +5495,7 @@ components:
       required: [session, document, face]
       properties:
         session: {type: string}
+        kind: {type: string, description: "Of the session. With `reauthentication`, `document` is empty"}
         document: {$ref: "#/components/schemas/DocumentData"}
         print: {type: array, items: {$ref: "#/components/schemas/PrintedField"}, description: "Absent if no MRZ was found, and in results of earlier releases"}
         chip: {$ref: "#/components/schemas/ChipReport"}
@@ -5477,10 +5530,16 @@ components:
           type: string
           format: binary
           description: "The chip's answer to INTERNAL AUTHENTICATE with the 8 bytes of `chip_nonce`, with or without the status bytes 90 00. Needs DG15"
+    Unlocked:
+      type: object
+      required: [subject]
+      properties:
+        subject: {type: string}
     VerificationForm:
       type: object
+      description: "`document_front` and `selfie` are required, except that the kind `reauthentication` takes no document and the kind `document` no selfie"
       additionalProperties: false
-      required: [session, document_front, selfie]
+      required: [session]
       properties:
         session: {$ref: "#/components/schemas/SessionRequest"}
         document_front: {type: string, format: binary}
@@ -6490,7 +6549,7 @@ components:
           items: {$ref: "#/components/schemas/AuditSigningKey"}
     Log: {type: string, enum: [tenant, system]}
     ApiVersion: {type: string, enum: ["2", "3"], default: "3"}
-    SessionKind: {type: string, enum: [identity]}
+    SessionKind: {type: string, enum: [identity, reauthentication, document], description: "`identity`: a document and a selfie; only this verifies a person. `reauthentication`: a selfie, compared with the face of the customer's approved identity verification. `document`: a document alone"}
     SessionFilter: {type: string, enum: [created, collecting, submitted, approved, rejected, review, failed, expired, cancelled, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`"}
     SessionOrder: {type: string, enum: [oldest, newest], default: oldest}
     Metadata:

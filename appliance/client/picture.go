@@ -46,7 +46,8 @@ func readerFactory(p *io.SectionReader) func() io.Reader {
 	return func() io.Reader { return io.NewSectionReader(p, 0, p.Size()) }
 }
 
-// Verification holds all inputs of a verification. DocumentBack and Chip may be nil.
+// Verification holds all inputs of a verification. DocumentBack and Chip may be nil, and so must be what the
+// session's kind does not take.
 type Verification struct {
 	Session                             api.SessionRequest
 	DocumentFront, DocumentBack, Selfie *Picture

@@ -32,6 +32,7 @@ func (c *Client) Sessions(ctx context.Context, cursor string, limit int) (*api.S
 // SessionQuery filters sessions. Empty fields match everything.
 type SessionQuery struct {
 	SubjectRef, State, Outcome  string
+	Kind                        string
 	CreatedAfter, CreatedBefore time.Time
 	Metadata                    string // KEY:VALUE
 	Newest                      bool   // sort newest first
@@ -42,7 +43,8 @@ type SessionQuery struct {
 // it has a next cursor.
 func (c *Client) FindSessions(ctx context.Context, q SessionQuery, cursor string, limit int) (*api.Sessions, error) {
 	r := newGet("v1", "sessions").withQuery("cursor", cursor).withQuery("limit", optionalInt(limit)).
-		withQuery("subject_ref", q.SubjectRef).withQuery("state", q.State).withQuery("outcome", q.Outcome).withQuery("metadata", q.Metadata)
+		withQuery("subject_ref", q.SubjectRef).withQuery("state", q.State).withQuery("outcome", q.Outcome).withQuery("metadata", q.Metadata).
+		withQuery("kind", q.Kind)
 	for name, at := range map[string]time.Time{"created_after": q.CreatedAfter, "created_before": q.CreatedBefore} {
 		if !at.IsZero() {
 			r = r.withQuery(name, at.UTC().Format(time.RFC3339Nano))

@@ -135,6 +135,8 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoCase, v.tenant, commands.Type_NOTE_CASE, &commands.NoteCase{Session: "ses_none"})
 	v.done(state.NoCase, v.tenant, commands.Type_JUDGE_HITS, &commands.JudgeHits{Session: "ses_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_CHANGE_CONNECTOR_SECRET, &commands.ChangeConnectorSecret{})
+	v.done(state.NoSession, v.tenant, commands.Type_CANCEL_SESSION, &commands.CancelSession{Session: "ses_none"})
+	v.done(state.NoSubject, v.tenant, commands.Type_UNLOCK_SUBJECT, &commands.UnlockSubject{Subject: "sub_none"})
 	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
 	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})

@@ -200,6 +200,7 @@ const (
 	SubjectEraseRequest  Action = "subject.erase.request"
 	SubjectEraseRestrict Action = "subject.erase.restrict"
 	SubjectExport        Action = "subject.export"
+	SubjectUnlock        Action = "subject.unlock"
 	SubjectRelationship  Action = "subject.relationship"
 
 	TemplateDelete    Action = "template.delete"
@@ -397,6 +398,7 @@ var actionDescriptions = []actionDescription{
 	{action: SubjectEraseRestrict, text: "a person's data was made unreadable"},
 	{action: SubjectExport, text: "a person's data was exported", category: CategoryAccess},
 	// the relationship determines the retention period
+	{action: SubjectUnlock, text: "a customer was allowed to try re-authentication again", since: 5, category: CategoryReview},
 	{action: SubjectRelationship, text: "the bank said whether a person is its customer", since: 4, category: CategoryDeletion},
 	{action: TemplateDelete, text: "a face template was deleted", category: CategoryDeletion},
 	{action: TemplateEnrol, text: "a face template was enrolled"},

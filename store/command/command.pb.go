@@ -102,6 +102,8 @@ const (
 	Type_ADVANCE_RESCREENING     Type = 124 // the leader records a step of the full rescreening
 	Type_CHANGE_POLICY           Type = 90  // a tenant's rules or settings are others
 	Type_SETTLE_POLICY           Type = 91  // somebody else has approved such a change, or it is dropped
+	Type_CANCEL_SESSION          Type = 190 // ends a session that is not submitted
+	Type_UNLOCK_SUBJECT          Type = 191 // a person may try to re-authenticate again
 	Type_SET_BRANCH              Type = 153 // the label under which a client's sessions are counted
 	Type_ADVANCE_CHALLENGE       Type = 186 // a try starts or ends, or a step was answered
 	Type_ATTEND                  Type = 187 // staff vouch that the customer is with them
@@ -198,6 +200,8 @@ var (
 		124: "ADVANCE_RESCREENING",
 		90:  "CHANGE_POLICY",
 		91:  "SETTLE_POLICY",
+		190: "CANCEL_SESSION",
+		191: "UNLOCK_SUBJECT",
 		153: "SET_BRANCH",
 		186: "ADVANCE_CHALLENGE",
 		187: "ATTEND",
@@ -291,6 +295,8 @@ var (
 		"ADVANCE_RESCREENING":     124,
 		"CHANGE_POLICY":           90,
 		"SETTLE_POLICY":           91,
+		"CANCEL_SESSION":          190,
+		"UNLOCK_SUBJECT":          191,
 		"SET_BRANCH":              153,
 		"ADVANCE_CHALLENGE":       186,
 		"ATTEND":                  187,
@@ -1495,11 +1501,12 @@ func (x *Attend) GetSession() string {
 }
 
 type Submit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"` // whose worker takes it
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Session              string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	Node                 string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`                                                                // whose worker takes it
+	MaxReauthentications uint32                 `protobuf:"varint,135,opt,name=max_reauthentications,json=maxReauthentications,proto3" json:"max_reauthentications,omitempty"` // the tenant's limit on Subject.reauthentications; 0: the default
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *Submit) Reset() {
@@ -1546,6 +1553,101 @@ func (x *Submit) GetNode() string {
 	return ""
 }
 
+func (x *Submit) GetMaxReauthentications() uint32 {
+	if x != nil {
+		return x.MaxReauthentications
+	}
+	return 0
+}
+
+type CancelSession struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelSession) Reset() {
+	*x = CancelSession{}
+	mi := &file_command_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelSession) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelSession) ProtoMessage() {}
+
+func (x *CancelSession) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelSession.ProtoReflect.Descriptor instead.
+func (*CancelSession) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *CancelSession) GetSession() string {
+	if x != nil {
+		return x.Session
+	}
+	return ""
+}
+
+type UnlockSubject struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Subject       string                 `protobuf:"bytes,1,opt,name=subject,proto3" json:"subject,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnlockSubject) Reset() {
+	*x = UnlockSubject{}
+	mi := &file_command_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnlockSubject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnlockSubject) ProtoMessage() {}
+
+func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnlockSubject.ProtoReflect.Descriptor instead.
+func (*UnlockSubject) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *UnlockSubject) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
 type Retry struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
@@ -1558,7 +1660,7 @@ type Retry struct {
 
 func (x *Retry) Reset() {
 	*x = Retry{}
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1672,7 @@ func (x *Retry) String() string {
 func (*Retry) ProtoMessage() {}
 
 func (x *Retry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1685,7 @@ func (x *Retry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retry.ProtoReflect.Descriptor instead.
 func (*Retry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{18}
+	return file_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Retry) GetSession() string {
@@ -1627,7 +1729,7 @@ type Observation struct {
 
 func (x *Observation) Reset() {
 	*x = Observation{}
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1741,7 @@ func (x *Observation) String() string {
 func (*Observation) ProtoMessage() {}
 
 func (x *Observation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1754,7 @@ func (x *Observation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observation.ProtoReflect.Descriptor instead.
 func (*Observation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{19}
+	return file_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Observation) GetComputeMs() uint64 {
@@ -1713,7 +1815,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1725,7 +1827,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1738,7 +1840,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{20}
+	return file_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Complete) GetSession() string {
@@ -1905,7 +2007,7 @@ type Screened struct {
 
 func (x *Screened) Reset() {
 	*x = Screened{}
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1917,7 +2019,7 @@ func (x *Screened) String() string {
 func (*Screened) ProtoMessage() {}
 
 func (x *Screened) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1930,7 +2032,7 @@ func (x *Screened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Screened.ProtoReflect.Descriptor instead.
 func (*Screened) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{21}
+	return file_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Screened) GetVersions() []string {
@@ -1955,7 +2057,7 @@ type Return struct {
 
 func (x *Return) Reset() {
 	*x = Return{}
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1967,7 +2069,7 @@ func (x *Return) String() string {
 func (*Return) ProtoMessage() {}
 
 func (x *Return) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1980,7 +2082,7 @@ func (x *Return) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Return.ProtoReflect.Descriptor instead.
 func (*Return) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{22}
+	return file_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Return) GetSession() string {
@@ -2043,7 +2145,7 @@ type Fail struct {
 
 func (x *Fail) Reset() {
 	*x = Fail{}
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2055,7 +2157,7 @@ func (x *Fail) String() string {
 func (*Fail) ProtoMessage() {}
 
 func (x *Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2068,7 +2170,7 @@ func (x *Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fail.ProtoReflect.Descriptor instead.
 func (*Fail) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{23}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Fail) GetSession() string {
@@ -2103,7 +2205,7 @@ type ClaimCase struct {
 
 func (x *ClaimCase) Reset() {
 	*x = ClaimCase{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2217,7 @@ func (x *ClaimCase) String() string {
 func (*ClaimCase) ProtoMessage() {}
 
 func (x *ClaimCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2230,7 @@ func (x *ClaimCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCase.ProtoReflect.Descriptor instead.
 func (*ClaimCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClaimCase) GetSession() string {
@@ -2154,7 +2256,7 @@ type ReleaseCase struct {
 
 func (x *ReleaseCase) Reset() {
 	*x = ReleaseCase{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +2268,7 @@ func (x *ReleaseCase) String() string {
 func (*ReleaseCase) ProtoMessage() {}
 
 func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +2281,7 @@ func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseCase.ProtoReflect.Descriptor instead.
 func (*ReleaseCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReleaseCase) GetSession() string {
@@ -2206,7 +2308,7 @@ type DecideCase struct {
 
 func (x *DecideCase) Reset() {
 	*x = DecideCase{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2218,7 +2320,7 @@ func (x *DecideCase) String() string {
 func (*DecideCase) ProtoMessage() {}
 
 func (x *DecideCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2333,7 @@ func (x *DecideCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCase.ProtoReflect.Descriptor instead.
 func (*DecideCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DecideCase) GetSession() string {
@@ -2314,7 +2416,7 @@ type EnterIdentity struct {
 
 func (x *EnterIdentity) Reset() {
 	*x = EnterIdentity{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2428,7 @@ func (x *EnterIdentity) String() string {
 func (*EnterIdentity) ProtoMessage() {}
 
 func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2441,7 @@ func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterIdentity.ProtoReflect.Descriptor instead.
 func (*EnterIdentity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EnterIdentity) GetSession() string {
@@ -2402,7 +2504,7 @@ type AssignCase struct {
 
 func (x *AssignCase) Reset() {
 	*x = AssignCase{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2414,7 +2516,7 @@ func (x *AssignCase) String() string {
 func (*AssignCase) ProtoMessage() {}
 
 func (x *AssignCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2427,7 +2529,7 @@ func (x *AssignCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCase.ProtoReflect.Descriptor instead.
 func (*AssignCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AssignCase) GetSession() string {
@@ -2461,7 +2563,7 @@ type NoteCase struct {
 
 func (x *NoteCase) Reset() {
 	*x = NoteCase{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2575,7 @@ func (x *NoteCase) String() string {
 func (*NoteCase) ProtoMessage() {}
 
 func (x *NoteCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2588,7 @@ func (x *NoteCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCase.ProtoReflect.Descriptor instead.
 func (*NoteCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *NoteCase) GetSession() string {
@@ -2513,7 +2615,7 @@ type EscalateCase struct {
 
 func (x *EscalateCase) Reset() {
 	*x = EscalateCase{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2627,7 @@ func (x *EscalateCase) String() string {
 func (*EscalateCase) ProtoMessage() {}
 
 func (x *EscalateCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2640,7 @@ func (x *EscalateCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EscalateCase.ProtoReflect.Descriptor instead.
 func (*EscalateCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EscalateCase) GetSession() string {
@@ -2565,7 +2667,7 @@ type ReopenCase struct {
 
 func (x *ReopenCase) Reset() {
 	*x = ReopenCase{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2577,7 +2679,7 @@ func (x *ReopenCase) String() string {
 func (*ReopenCase) ProtoMessage() {}
 
 func (x *ReopenCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2590,7 +2692,7 @@ func (x *ReopenCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReopenCase.ProtoReflect.Descriptor instead.
 func (*ReopenCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReopenCase) GetSession() string {
@@ -2619,7 +2721,7 @@ type RetakeCase struct {
 
 func (x *RetakeCase) Reset() {
 	*x = RetakeCase{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2733,7 @@ func (x *RetakeCase) String() string {
 func (*RetakeCase) ProtoMessage() {}
 
 func (x *RetakeCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2746,7 @@ func (x *RetakeCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetakeCase.ProtoReflect.Descriptor instead.
 func (*RetakeCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RetakeCase) GetSession() string {
@@ -2684,7 +2786,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2798,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2811,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Tick) GetProbe() *Probe {
@@ -2729,7 +2831,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2741,7 +2843,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2754,7 +2856,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -2776,7 +2878,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2788,7 +2890,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,7 +2903,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -2835,7 +2937,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2847,7 +2949,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2860,7 +2962,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -2886,7 +2988,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2898,7 +3000,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2911,7 +3013,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -2930,7 +3032,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2942,7 +3044,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2955,7 +3057,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -2976,7 +3078,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2988,7 +3090,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3001,7 +3103,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -3034,7 +3136,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3046,7 +3148,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3059,7 +3161,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -3079,7 +3181,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3091,7 +3193,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3104,7 +3206,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -3130,7 +3232,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3244,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3257,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -3174,7 +3276,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3186,7 +3288,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3301,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -3223,7 +3325,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3235,7 +3337,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3350,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -3284,7 +3386,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3296,7 +3398,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3309,7 +3411,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Signed) GetLog() string {
@@ -3349,7 +3451,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3361,7 +3463,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3374,7 +3476,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -3422,7 +3524,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3434,7 +3536,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3447,7 +3549,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -3473,7 +3575,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3587,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3600,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -3518,7 +3620,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3530,7 +3632,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3543,7 +3645,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Join) GetInvitation() string {
@@ -3577,7 +3679,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3589,7 +3691,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3602,7 +3704,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -3670,7 +3772,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3682,7 +3784,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3695,7 +3797,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -3716,7 +3818,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3728,7 +3830,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3741,7 +3843,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Reassign) GetSession() string {
@@ -3774,7 +3876,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3786,7 +3888,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3799,7 +3901,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -3824,7 +3926,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3836,7 +3938,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3849,7 +3951,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -3896,7 +3998,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3908,7 +4010,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3921,7 +4023,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -3940,7 +4042,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3952,7 +4054,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3965,7 +4067,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -3989,7 +4091,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4001,7 +4103,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4014,7 +4116,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Settled) GetTenant() string {
@@ -4062,7 +4164,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4074,7 +4176,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4087,7 +4189,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -4120,7 +4222,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +4234,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +4247,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -4207,7 +4309,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4219,7 +4321,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4232,7 +4334,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -4258,7 +4360,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4270,7 +4372,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4283,7 +4385,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -4306,7 +4408,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4318,7 +4420,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4331,7 +4433,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *Seen) GetTenant() string {
@@ -4372,7 +4474,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4384,7 +4486,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4397,7 +4499,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -4423,7 +4525,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4435,7 +4537,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4448,7 +4550,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -4473,7 +4575,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4485,7 +4587,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4498,7 +4600,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -4547,7 +4649,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4559,7 +4661,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4572,7 +4674,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -4605,7 +4707,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4617,7 +4719,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4630,7 +4732,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -4651,7 +4753,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4663,7 +4765,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4676,7 +4778,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -4710,7 +4812,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4722,7 +4824,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4735,7 +4837,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -4770,7 +4872,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4782,7 +4884,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4795,7 +4897,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -4870,7 +4972,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4882,7 +4984,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4895,7 +4997,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -4920,7 +5022,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4932,7 +5034,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4945,7 +5047,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -5002,7 +5104,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5014,7 +5116,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5027,7 +5129,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ImportList) GetList() string {
@@ -5068,7 +5170,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5182,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5195,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ActivateList) GetList() string {
@@ -5122,7 +5224,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5134,7 +5236,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5147,7 +5249,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *UndoList) GetList() string {
@@ -5187,7 +5289,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5199,7 +5301,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5212,7 +5314,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *RemoveList) GetList() string {
@@ -5244,7 +5346,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5256,7 +5358,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5269,7 +5371,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -5375,7 +5477,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5387,7 +5489,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5400,7 +5502,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -5442,7 +5544,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5454,7 +5556,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5467,7 +5569,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *EntryRef) GetList() string {
@@ -5496,7 +5598,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5610,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5623,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -5572,7 +5674,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5584,7 +5686,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5597,7 +5699,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -5698,7 +5800,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5710,7 +5812,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5723,7 +5825,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -5824,7 +5926,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5836,7 +5938,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5849,7 +5951,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -5899,7 +6001,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5911,7 +6013,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5924,7 +6026,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *AlertCount) GetList() string {
@@ -5967,7 +6069,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5979,7 +6081,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5992,7 +6094,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -6042,7 +6144,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6054,7 +6156,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6067,7 +6169,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -6153,7 +6255,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6165,7 +6267,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6178,7 +6280,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -6221,7 +6323,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6233,7 +6335,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6246,7 +6348,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -6286,7 +6388,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6298,7 +6400,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6311,7 +6413,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -6330,7 +6432,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6342,7 +6444,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6355,7 +6457,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -6376,7 +6478,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6388,7 +6490,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6401,7 +6503,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -6435,7 +6537,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6447,7 +6549,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6460,7 +6562,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -6486,7 +6588,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6600,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6613,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -6531,7 +6633,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6543,7 +6645,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6556,7 +6658,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -6581,7 +6683,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6593,7 +6695,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6606,7 +6708,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 type Reseal struct {
@@ -6618,7 +6720,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6630,7 +6732,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6643,7 +6745,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -6666,7 +6768,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6678,7 +6780,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6691,7 +6793,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Resealed) GetTable() string {
@@ -6740,7 +6842,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6752,7 +6854,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6765,7 +6867,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -6850,7 +6952,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +6964,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +6977,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *Tenant) GetId() string {
@@ -6977,7 +7079,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6989,7 +7091,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7002,7 +7104,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *Client) GetId() string {
@@ -7107,7 +7209,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7119,7 +7221,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7132,7 +7234,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Issuer) GetId() string {
@@ -7161,18 +7263,19 @@ type Subject struct {
 	Blocked   string                 `protobuf:"bytes,8,opt,name=blocked,proto3" json:"blocked,omitempty"` // of a blocklist entry: it has no sessions
 	Person    string                 `protobuf:"bytes,12,opt,name=person,proto3" json:"person,omitempty"`  // the subject that this person was first; empty: this one
 	// Of the person, as the bank says: active, ended; empty: it has never said. And since when.
-	Relationship   string `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
-	RelationshipNs int64  `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
-	Outlived       bool   `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                          // it was erased at the end of its time
-	List           string `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                    // of a version of this screening list: nor has it
-	ErasedIndex    uint64 `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"` // the entry that erased it
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	Relationship      string `protobuf:"bytes,13,opt,name=relationship,proto3" json:"relationship,omitempty"`
+	RelationshipNs    int64  `protobuf:"varint,14,opt,name=relationship_ns,json=relationshipNs,proto3" json:"relationship_ns,omitempty"`
+	Reauthentications uint32 `protobuf:"varint,135,opt,name=reauthentications,proto3" json:"reauthentications,omitempty"`       // of the person: submitted since the last approval or unlock
+	Outlived          bool   `protobuf:"varint,15,opt,name=outlived,proto3" json:"outlived,omitempty"`                          // it was erased at the end of its time
+	List              string `protobuf:"bytes,9,opt,name=list,proto3" json:"list,omitempty"`                                    // of a version of this screening list: nor has it
+	ErasedIndex       uint64 `protobuf:"varint,61,opt,name=erased_index,json=erasedIndex,proto3" json:"erased_index,omitempty"` // the entry that erased it
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7184,7 +7287,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7197,7 +7300,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Subject) GetId() string {
@@ -7277,6 +7380,13 @@ func (x *Subject) GetRelationshipNs() int64 {
 	return 0
 }
 
+func (x *Subject) GetReauthentications() uint32 {
+	if x != nil {
+		return x.Reauthentications
+	}
+	return 0
+}
+
 func (x *Subject) GetOutlived() bool {
 	if x != nil {
 		return x.Outlived
@@ -7317,7 +7427,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7329,7 +7439,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7342,7 +7452,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -7413,7 +7523,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7425,7 +7535,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7438,7 +7548,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Shards) GetTenant() string {
@@ -7473,7 +7583,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7485,7 +7595,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7498,7 +7608,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Wiped) GetNode() string {
@@ -7526,7 +7636,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7538,7 +7648,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7551,7 +7661,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -7593,7 +7703,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7605,7 +7715,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7618,7 +7728,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Ticket) GetLink() string {
@@ -7688,7 +7798,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7700,7 +7810,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7713,7 +7823,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -7748,7 +7858,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7760,7 +7870,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7773,7 +7883,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -7810,7 +7920,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7822,7 +7932,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7835,7 +7945,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -7882,7 +7992,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7894,7 +8004,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7907,7 +8017,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -7942,6 +8052,7 @@ type Session struct {
 	Ambiguous         bool                   `protobuf:"varint,26,opt,name=ambiguous,proto3" json:"ambiguous,omitempty"`                         // two persons on file have its reference
 	Metadata          []byte                 `protobuf:"bytes,27,opt,name=metadata,proto3" json:"metadata,omitempty"`                            // the bank's own, sealed
 	Pairs             [][]byte               `protobuf:"bytes,28,rep,name=pairs,proto3" json:"pairs,omitempty"`                                  // blind indexes by which its pairs are found
+	FaceSession       string                 `protobuf:"bytes,136,opt,name=face_session,json=faceSession,proto3" json:"face_session,omitempty"`  // of a re-authentication: the verification whose face it is compared with; set by the state
 	CancelledNs       int64                  `protobuf:"varint,135,opt,name=cancelled_ns,json=cancelledNs,proto3" json:"cancelled_ns,omitempty"` // of an expired session that was cancelled
 	Expected          []byte                 `protobuf:"bytes,29,opt,name=expected,proto3" json:"expected,omitempty"`                            // whom the document should name, sealed
 	BackMissing       string                 `protobuf:"bytes,30,opt,name=back_missing,json=backMissing,proto3" json:"back_missing,omitempty"`   // why document_back is asked for, while it has no picture
@@ -7966,7 +8077,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7978,7 +8089,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7991,7 +8102,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Session) GetId() string {
@@ -8155,6 +8266,13 @@ func (x *Session) GetPairs() [][]byte {
 	return nil
 }
 
+func (x *Session) GetFaceSession() string {
+	if x != nil {
+		return x.FaceSession
+	}
+	return ""
+}
+
 func (x *Session) GetCancelledNs() int64 {
 	if x != nil {
 		return x.CancelledNs
@@ -8302,7 +8420,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8314,7 +8432,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8327,7 +8445,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Evidence) GetId() string {
@@ -8433,7 +8551,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8445,7 +8563,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8458,7 +8576,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Result) GetSession() string {
@@ -8505,7 +8623,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8517,7 +8635,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8530,7 +8648,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Template) GetSession() string {
@@ -8602,7 +8720,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8614,7 +8732,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8627,7 +8745,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -8668,7 +8786,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8680,7 +8798,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8693,7 +8811,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -8731,7 +8849,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8743,7 +8861,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8756,7 +8874,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -8835,7 +8953,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8847,7 +8965,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8860,7 +8978,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -8904,7 +9022,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8916,7 +9034,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8929,7 +9047,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -8978,7 +9096,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8990,7 +9108,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9003,7 +9121,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Embedding) GetModel() string {
@@ -9036,7 +9154,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9048,7 +9166,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9061,7 +9179,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *ModelPack) GetName() string {
@@ -9124,7 +9242,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9136,7 +9254,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9149,7 +9267,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -9184,7 +9302,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9196,7 +9314,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9209,7 +9327,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -9283,7 +9401,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9295,7 +9413,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9308,7 +9426,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -9366,7 +9484,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9378,7 +9496,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9391,7 +9509,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -9442,7 +9560,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9454,7 +9572,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9467,7 +9585,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -9561,7 +9679,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9573,7 +9691,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9586,7 +9704,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -9634,7 +9752,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9646,7 +9764,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9659,7 +9777,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *TrialCount) GetName() string {
@@ -9691,7 +9809,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9703,7 +9821,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9716,7 +9834,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Trial) GetPair() string {
@@ -9776,7 +9894,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9788,7 +9906,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9801,7 +9919,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Enrolment) GetList() string {
@@ -9862,7 +9980,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9874,7 +9992,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9887,7 +10005,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Blocked) GetId() string {
@@ -9953,7 +10071,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9965,7 +10083,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9978,7 +10096,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -10040,7 +10158,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10052,7 +10170,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10065,7 +10183,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -10122,7 +10240,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10134,7 +10252,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10147,7 +10265,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -10186,7 +10304,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10198,7 +10316,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10211,7 +10329,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -10261,7 +10379,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10273,7 +10391,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10286,7 +10404,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -10316,7 +10434,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10328,7 +10446,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10341,7 +10459,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Invitation) GetId() string {
@@ -10392,7 +10510,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10404,7 +10522,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10417,7 +10535,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Member) GetId() string {
@@ -10518,7 +10636,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10530,7 +10648,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10543,7 +10661,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Webhook) GetId() string {
@@ -10632,7 +10750,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10644,7 +10762,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10657,7 +10775,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -10677,7 +10795,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10689,7 +10807,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10702,7 +10820,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -10729,8 +10847,10 @@ type Notice struct {
 	Outcome         string                 `protobuf:"bytes,5,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	AtNs            int64                  `protobuf:"varint,6,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
 	SinceNs         int64                  `protobuf:"varint,7,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"` // in the outbox: at_ns, or when it was sent again
-	Case            string                 `protobuf:"bytes,11,opt,name=case,proto3" json:"case,omitempty"`                      // of a session that people must decide, or have
-	Assurance       string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`           // of a decided session
+	Kind            string                 `protobuf:"bytes,135,opt,name=kind,proto3" json:"kind,omitempty"`                     // of the session; empty: identity
+	Cancelled       bool                   `protobuf:"varint,136,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	Case            string                 `protobuf:"bytes,11,opt,name=case,proto3" json:"case,omitempty"`            // of a session that people must decide, or have
+	Assurance       string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // of a decided session
 	CloningExcluded bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	// Once it was given up.
 	GivenUpNs     int64  `protobuf:"varint,8,opt,name=given_up_ns,json=givenUpNs,proto3" json:"given_up_ns,omitempty"`
@@ -10742,7 +10862,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10754,7 +10874,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10767,7 +10887,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Notice) GetId() string {
@@ -10817,6 +10937,20 @@ func (x *Notice) GetSinceNs() int64 {
 		return x.SinceNs
 	}
 	return 0
+}
+
+func (x *Notice) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Notice) GetCancelled() bool {
+	if x != nil {
+		return x.Cancelled
+	}
+	return false
 }
 
 func (x *Notice) GetCase() string {
@@ -10876,7 +11010,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10888,7 +11022,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10901,7 +11035,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -10960,7 +11094,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10972,7 +11106,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10985,7 +11119,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -11044,7 +11178,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11056,7 +11190,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11069,7 +11203,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Case) GetTenant() string {
@@ -11220,7 +11354,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11232,7 +11366,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11245,7 +11379,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Step) GetAction() string {
@@ -11343,7 +11477,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11355,7 +11489,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11368,7 +11502,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -11408,7 +11542,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11420,7 +11554,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11433,7 +11567,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *User) GetId() string {
@@ -11548,7 +11682,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11560,7 +11694,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11573,7 +11707,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Login) GetAuthn() string {
@@ -11632,7 +11766,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11644,7 +11778,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11657,7 +11791,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Provider) GetTenant() string {
@@ -11755,7 +11889,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11767,7 +11901,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11780,7 +11914,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Group) GetName() string {
@@ -11809,7 +11943,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11821,7 +11955,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11834,7 +11968,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -11874,7 +12008,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11886,7 +12020,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11899,7 +12033,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Backup) GetTarget() string {
@@ -11963,7 +12097,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11975,7 +12109,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11988,7 +12122,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -12014,7 +12148,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12026,7 +12160,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12039,7 +12173,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -12061,7 +12195,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12073,7 +12207,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12086,7 +12220,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -12123,7 +12257,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12135,7 +12269,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12148,7 +12282,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -12188,7 +12322,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12200,7 +12334,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12213,7 +12347,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -12274,7 +12408,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12286,7 +12420,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12299,7 +12433,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -12318,7 +12452,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12330,7 +12464,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12343,7 +12477,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -12369,7 +12503,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12381,7 +12515,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12394,7 +12528,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Hold) GetTenant() string {
@@ -12457,7 +12591,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12469,7 +12603,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12482,7 +12616,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -12529,7 +12663,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12541,7 +12675,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12554,7 +12688,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Policy) GetTenant() string {
@@ -12661,7 +12795,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12673,7 +12807,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12686,7 +12820,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Connector) GetName() string {
@@ -12728,7 +12862,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12740,7 +12874,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12753,7 +12887,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -12782,7 +12916,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12794,7 +12928,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12807,7 +12941,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -12849,7 +12983,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12861,7 +12995,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12874,7 +13008,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -12955,7 +13089,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12967,7 +13101,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12980,7 +13114,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -13039,7 +13173,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13051,7 +13185,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13064,7 +13198,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -13116,7 +13250,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13128,7 +13262,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13141,7 +13275,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Quota) GetTenant() string {
@@ -13192,7 +13326,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13204,7 +13338,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13217,7 +13351,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -13268,7 +13402,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13280,7 +13414,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13293,7 +13427,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *List) GetTenant() string {
@@ -13384,7 +13518,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13396,7 +13530,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13409,7 +13543,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -13437,7 +13571,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13449,7 +13583,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13462,7 +13596,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -13496,7 +13630,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13508,7 +13642,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13521,7 +13655,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -13598,7 +13732,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13610,7 +13744,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13623,7 +13757,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Raised) GetSession() string {
@@ -13699,7 +13833,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13711,7 +13845,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13724,7 +13858,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -13766,7 +13900,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13778,7 +13912,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13791,7 +13925,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ListVersion) GetId() string {
@@ -13967,7 +14101,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13979,7 +14113,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13992,7 +14126,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ListFile) GetName() string {
@@ -14042,7 +14176,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14054,7 +14188,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14067,7 +14201,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -14272,10 +14406,15 @@ const file_command_proto_rawDesc = "" +
 	"\x05tries\x18\x05 \x01(\fR\x05tries\x12\x18\n" +
 	"\arunning\x18\x06 \x01(\fR\arunning\"\"\n" +
 	"\x06Attend\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"6\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"l\n" +
 	"\x06Submit\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04node\"g\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x124\n" +
+	"\x15max_reauthentications\x18\x87\x01 \x01(\rR\x14maxReauthentications\")\n" +
+	"\rCancelSession\x12\x18\n" +
+	"\asession\x18\x01 \x01(\tR\asession\")\n" +
+	"\rUnlockSubject\x12\x18\n" +
+	"\asubject\x18\x01 \x01(\tR\asubject\"g\n" +
 	"\x05Retry\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x16\n" +
@@ -14738,7 +14877,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06issuer\x18\t \x01(\v2\x19.gatehouse.command.IssuerR\x06issuer\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
-	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\x87\x03\n" +
+	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xb6\x03\n" +
 	"\aSubject\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
@@ -14751,7 +14890,8 @@ const file_command_proto_rawDesc = "" +
 	"\ablocked\x18\b \x01(\tR\ablocked\x12\x16\n" +
 	"\x06person\x18\f \x01(\tR\x06person\x12\"\n" +
 	"\frelationship\x18\r \x01(\tR\frelationship\x12'\n" +
-	"\x0frelationship_ns\x18\x0e \x01(\x03R\x0erelationshipNs\x12\x1a\n" +
+	"\x0frelationship_ns\x18\x0e \x01(\x03R\x0erelationshipNs\x12-\n" +
+	"\x11reauthentications\x18\x87\x01 \x01(\rR\x11reauthentications\x12\x1a\n" +
 	"\boutlived\x18\x0f \x01(\bR\boutlived\x12\x12\n" +
 	"\x04list\x18\t \x01(\tR\x04list\x12!\n" +
 	"\ferased_index\x18= \x01(\x04R\verasedIndex\"\xf9\x01\n" +
@@ -14801,7 +14941,7 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xa1\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xc5\n" +
 	"\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -14832,6 +14972,7 @@ const file_command_proto_rawDesc = "" +
 	"\tambiguous\x18\x1a \x01(\bR\tambiguous\x12\x1a\n" +
 	"\bmetadata\x18\x1b \x01(\fR\bmetadata\x12\x14\n" +
 	"\x05pairs\x18\x1c \x03(\fR\x05pairs\x12\"\n" +
+	"\fface_session\x18\x88\x01 \x01(\tR\vfaceSession\x12\"\n" +
 	"\fcancelled_ns\x18\x87\x01 \x01(\x03R\vcancelledNs\x12\x1a\n" +
 	"\bexpected\x18\x1d \x01(\fR\bexpected\x12!\n" +
 	"\fback_missing\x18\x1e \x01(\tR\vbackMissing\x12\x15\n" +
@@ -15073,7 +15214,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
-	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\xd5\x02\n" +
+	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\x89\x03\n" +
 	"\x06Notice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -15081,7 +15222,9 @@ const file_command_proto_rawDesc = "" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x18\n" +
 	"\aoutcome\x18\x05 \x01(\tR\aoutcome\x12\x13\n" +
 	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x12\x19\n" +
-	"\bsince_ns\x18\a \x01(\x03R\asinceNs\x12\x12\n" +
+	"\bsince_ns\x18\a \x01(\x03R\asinceNs\x12\x13\n" +
+	"\x04kind\x18\x87\x01 \x01(\tR\x04kind\x12\x1d\n" +
+	"\tcancelled\x18\x88\x01 \x01(\bR\tcancelled\x12\x12\n" +
 	"\x04case\x18\v \x01(\tR\x04case\x12\x1c\n" +
 	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12\x1e\n" +
@@ -15388,7 +15531,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\x93\x1b\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xeb\x1b\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -15480,7 +15623,9 @@ const file_command_proto_rawDesc = "" +
 	"\x13CONTROL_RESCREENING\x10{\x1a\x1a\x88\xb5\x18\x05\x92\xb5\x18\x12ControlRescreening\x123\n" +
 	"\x13ADVANCE_RESCREENING\x10|\x1a\x1a\x88\xb5\x18\x05\x92\xb5\x18\x12AdvanceRescreening\x12'\n" +
 	"\rCHANGE_POLICY\x10Z\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fChangePolicy\x12'\n" +
-	"\rSETTLE_POLICY\x10[\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fSettlePolicy\x12\"\n" +
+	"\rSETTLE_POLICY\x10[\x1a\x14\x88\xb5\x18\x04\x92\xb5\x18\fSettlePolicy\x12*\n" +
+	"\x0eCANCEL_SESSION\x10\xbe\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\rCancelSession\x12*\n" +
+	"\x0eUNLOCK_SUBJECT\x10\xbf\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\rUnlockSubject\x12\"\n" +
 	"\n" +
 	"SET_BRANCH\x10\x99\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetBranch\x120\n" +
 	"\x11ADVANCE_CHALLENGE\x10\xba\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\x10AdvanceChallenge\x12\x1b\n" +
@@ -15523,7 +15668,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 187)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 189)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -15544,332 +15689,334 @@ var file_command_proto_goTypes = []any{
 	(*Challenge)(nil),                     // 16: gatehouse.command.Challenge
 	(*Attend)(nil),                        // 17: gatehouse.command.Attend
 	(*Submit)(nil),                        // 18: gatehouse.command.Submit
-	(*Retry)(nil),                         // 19: gatehouse.command.Retry
-	(*Observation)(nil),                   // 20: gatehouse.command.Observation
-	(*Complete)(nil),                      // 21: gatehouse.command.Complete
-	(*Screened)(nil),                      // 22: gatehouse.command.Screened
-	(*Return)(nil),                        // 23: gatehouse.command.Return
-	(*Fail)(nil),                          // 24: gatehouse.command.Fail
-	(*ClaimCase)(nil),                     // 25: gatehouse.command.ClaimCase
-	(*ReleaseCase)(nil),                   // 26: gatehouse.command.ReleaseCase
-	(*DecideCase)(nil),                    // 27: gatehouse.command.DecideCase
-	(*EnterIdentity)(nil),                 // 28: gatehouse.command.EnterIdentity
-	(*AssignCase)(nil),                    // 29: gatehouse.command.AssignCase
-	(*NoteCase)(nil),                      // 30: gatehouse.command.NoteCase
-	(*EscalateCase)(nil),                  // 31: gatehouse.command.EscalateCase
-	(*ReopenCase)(nil),                    // 32: gatehouse.command.ReopenCase
-	(*RetakeCase)(nil),                    // 33: gatehouse.command.RetakeCase
-	(*Tick)(nil),                          // 34: gatehouse.command.Tick
-	(*Probe)(nil),                         // 35: gatehouse.command.Probe
-	(*Probed)(nil),                        // 36: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 37: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 38: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 39: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 40: gatehouse.command.Block
-	(*Unblock)(nil),                       // 41: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 42: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 43: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 44: gatehouse.command.SetAuthority
-	(*StartEpoch)(nil),                    // 45: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 46: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 47: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 48: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 49: gatehouse.command.Invite
-	(*Join)(nil),                          // 50: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 51: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 52: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 53: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 54: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 55: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 56: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 57: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 58: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 59: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 60: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 61: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 62: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 63: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 64: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 65: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 66: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 67: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 68: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 69: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 70: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 71: gatehouse.command.TrustVersion
-	(*SetTariff)(nil),                     // 72: gatehouse.command.SetTariff
-	(*Tariff)(nil),                        // 73: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 74: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 75: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 76: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 77: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 78: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 79: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 80: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 81: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 82: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 83: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 84: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 85: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 86: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 87: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 88: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 89: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 90: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 91: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 92: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 93: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 94: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 95: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 96: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 97: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 98: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 99: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 100: gatehouse.command.Tenant
-	(*Client)(nil),                        // 101: gatehouse.command.Client
-	(*Issuer)(nil),                        // 102: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 103: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 104: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 105: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 106: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 107: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 108: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 109: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 110: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 111: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 112: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 113: gatehouse.command.Session
-	(*Evidence)(nil),                      // 114: gatehouse.command.Evidence
-	(*Result)(nil),                        // 115: gatehouse.command.Result
-	(*Template)(nil),                      // 116: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 117: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 118: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 119: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 120: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 121: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 122: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 123: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 124: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 125: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 126: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 127: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 128: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 129: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 130: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 131: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 132: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 133: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 134: gatehouse.command.Replay
-	(*Head)(nil),                          // 135: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 136: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 137: gatehouse.command.Authority
-	(*Ring)(nil),                          // 138: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 139: gatehouse.command.Invitation
-	(*Member)(nil),                        // 140: gatehouse.command.Member
-	(*Webhook)(nil),                       // 141: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 142: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 143: gatehouse.command.Secret
-	(*Notice)(nil),                        // 144: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 145: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 146: gatehouse.command.Triage
-	(*Case)(nil),                          // 147: gatehouse.command.Case
-	(*Step)(nil),                          // 148: gatehouse.command.Step
-	(*Desk)(nil),                          // 149: gatehouse.command.Desk
-	(*User)(nil),                          // 150: gatehouse.command.User
-	(*Login)(nil),                         // 151: gatehouse.command.Login
-	(*Provider)(nil),                      // 152: gatehouse.command.Provider
-	(*Group)(nil),                         // 153: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 154: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 155: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 156: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 157: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 158: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 159: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 160: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 161: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 162: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 163: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 164: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 165: gatehouse.command.Policy
-	(*Connector)(nil),                     // 166: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 167: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 168: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 169: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 170: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 171: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 172: gatehouse.command.Quota
-	(*Usage)(nil),                         // 173: gatehouse.command.Usage
-	(*List)(nil),                          // 174: gatehouse.command.List
-	(*ListContent)(nil),                   // 175: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 176: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 177: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 178: gatehouse.command.Raised
-	(*Identity)(nil),                      // 179: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 180: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 181: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 182: gatehouse.command.Judgement
-	nil,                                   // 183: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 184: gatehouse.command.Event.FactsEntry
-	nil,                                   // 185: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 186: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 187: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 188: google.protobuf.EnumValueOptions
+	(*CancelSession)(nil),                 // 19: gatehouse.command.CancelSession
+	(*UnlockSubject)(nil),                 // 20: gatehouse.command.UnlockSubject
+	(*Retry)(nil),                         // 21: gatehouse.command.Retry
+	(*Observation)(nil),                   // 22: gatehouse.command.Observation
+	(*Complete)(nil),                      // 23: gatehouse.command.Complete
+	(*Screened)(nil),                      // 24: gatehouse.command.Screened
+	(*Return)(nil),                        // 25: gatehouse.command.Return
+	(*Fail)(nil),                          // 26: gatehouse.command.Fail
+	(*ClaimCase)(nil),                     // 27: gatehouse.command.ClaimCase
+	(*ReleaseCase)(nil),                   // 28: gatehouse.command.ReleaseCase
+	(*DecideCase)(nil),                    // 29: gatehouse.command.DecideCase
+	(*EnterIdentity)(nil),                 // 30: gatehouse.command.EnterIdentity
+	(*AssignCase)(nil),                    // 31: gatehouse.command.AssignCase
+	(*NoteCase)(nil),                      // 32: gatehouse.command.NoteCase
+	(*EscalateCase)(nil),                  // 33: gatehouse.command.EscalateCase
+	(*ReopenCase)(nil),                    // 34: gatehouse.command.ReopenCase
+	(*RetakeCase)(nil),                    // 35: gatehouse.command.RetakeCase
+	(*Tick)(nil),                          // 36: gatehouse.command.Tick
+	(*Probe)(nil),                         // 37: gatehouse.command.Probe
+	(*Probed)(nil),                        // 38: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 39: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 40: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 41: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 42: gatehouse.command.Block
+	(*Unblock)(nil),                       // 43: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 44: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 45: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 46: gatehouse.command.SetAuthority
+	(*StartEpoch)(nil),                    // 47: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 48: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 49: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 50: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 51: gatehouse.command.Invite
+	(*Join)(nil),                          // 52: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 53: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 54: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 55: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 56: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 57: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 58: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 59: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 60: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 61: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 62: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 63: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 64: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 65: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 66: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 67: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 68: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 69: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 70: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 71: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 72: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 73: gatehouse.command.TrustVersion
+	(*SetTariff)(nil),                     // 74: gatehouse.command.SetTariff
+	(*Tariff)(nil),                        // 75: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 76: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 77: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 78: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 79: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 80: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 81: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 82: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 83: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 84: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 85: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 86: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 87: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 88: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 89: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 90: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 91: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 92: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 93: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 94: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 95: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 96: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 97: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 98: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 99: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 100: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 101: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 102: gatehouse.command.Tenant
+	(*Client)(nil),                        // 103: gatehouse.command.Client
+	(*Issuer)(nil),                        // 104: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 105: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 106: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 107: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 108: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 109: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 110: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 111: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 112: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 113: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 114: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 115: gatehouse.command.Session
+	(*Evidence)(nil),                      // 116: gatehouse.command.Evidence
+	(*Result)(nil),                        // 117: gatehouse.command.Result
+	(*Template)(nil),                      // 118: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 119: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 120: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 121: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 122: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 123: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 124: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 125: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 126: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 127: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 128: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 129: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 130: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 131: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 132: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 133: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 134: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 135: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 136: gatehouse.command.Replay
+	(*Head)(nil),                          // 137: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 138: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 139: gatehouse.command.Authority
+	(*Ring)(nil),                          // 140: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 141: gatehouse.command.Invitation
+	(*Member)(nil),                        // 142: gatehouse.command.Member
+	(*Webhook)(nil),                       // 143: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 144: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 145: gatehouse.command.Secret
+	(*Notice)(nil),                        // 146: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 147: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 148: gatehouse.command.Triage
+	(*Case)(nil),                          // 149: gatehouse.command.Case
+	(*Step)(nil),                          // 150: gatehouse.command.Step
+	(*Desk)(nil),                          // 151: gatehouse.command.Desk
+	(*User)(nil),                          // 152: gatehouse.command.User
+	(*Login)(nil),                         // 153: gatehouse.command.Login
+	(*Provider)(nil),                      // 154: gatehouse.command.Provider
+	(*Group)(nil),                         // 155: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 156: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 157: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 158: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 159: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 160: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 161: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 162: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 163: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 164: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 165: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 166: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 167: gatehouse.command.Policy
+	(*Connector)(nil),                     // 168: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 169: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 170: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 171: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 172: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 173: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 174: gatehouse.command.Quota
+	(*Usage)(nil),                         // 175: gatehouse.command.Usage
+	(*List)(nil),                          // 176: gatehouse.command.List
+	(*ListContent)(nil),                   // 177: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 178: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 179: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 180: gatehouse.command.Raised
+	(*Identity)(nil),                      // 181: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 182: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 183: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 184: gatehouse.command.Judgement
+	nil,                                   // 185: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 186: gatehouse.command.Event.FactsEntry
+	nil,                                   // 187: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 188: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 189: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 190: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	183, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	184, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	123, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	100, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	101, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	100, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	101, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	101, // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	113, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	103, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	114, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	185, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	186, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	125, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	102, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	103, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	102, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	103, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	103, // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	115, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	105, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	116, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	16,  // 15: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	114, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	185, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	115, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	116, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	146, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	22,  // 21: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	20,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	78,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	80,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	186, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	22,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	80,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	22,  // 28: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	146, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	78,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	187, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	35,  // 32: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	133, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	103, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	116, // 35: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	136, // 36: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	137, // 37: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	46,  // 38: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	138, // 39: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	139, // 40: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	140, // 41: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	141, // 42: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	58,  // 43: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	150, // 44: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	151, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	63,  // 46: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	152, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	165, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	172, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	71,  // 50: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	103, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	116, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	187, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	117, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	118, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	148, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	24,  // 21: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	22,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	80,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	82,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	188, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	24,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	82,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	24,  // 28: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	148, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	80,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	189, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	37,  // 32: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	135, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	105, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	118, // 35: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	138, // 36: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	139, // 37: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	48,  // 38: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	140, // 39: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	141, // 40: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	142, // 41: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	143, // 42: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	60,  // 43: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	152, // 44: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	153, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	65,  // 46: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	154, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	167, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	174, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	73,  // 50: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	105, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 52: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	2,   // 53: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	73,  // 54: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	180, // 55: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	103, // 56: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	176, // 57: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	75,  // 54: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	182, // 55: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	105, // 56: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	178, // 57: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 58: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	78,  // 59: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	182, // 60: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	178, // 61: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	178, // 62: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	146, // 63: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	84,  // 64: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	85,  // 65: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	84,  // 66: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	178, // 67: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	22,  // 68: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	146, // 69: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	89,  // 70: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	22,  // 71: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	146, // 72: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	103, // 73: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	178, // 74: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	104, // 75: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	93,  // 76: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	98,  // 77: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	134, // 78: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	167, // 79: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	73,  // 80: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	71,  // 81: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	71,  // 82: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	80,  // 59: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	184, // 60: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	180, // 61: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	180, // 62: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	148, // 63: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	86,  // 64: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	87,  // 65: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	86,  // 66: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	180, // 67: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	24,  // 68: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	148, // 69: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	91,  // 70: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	24,  // 71: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	148, // 72: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	105, // 73: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	180, // 74: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	106, // 75: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	95,  // 76: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	100, // 77: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	136, // 78: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	169, // 79: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	75,  // 80: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	73,  // 81: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	73,  // 82: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
 	12,  // 83: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	102, // 84: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	102, // 85: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	105, // 86: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	106, // 87: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	107, // 88: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	107, // 89: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	114, // 90: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	108, // 91: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	104, // 84: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	104, // 85: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	107, // 86: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	108, // 87: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	109, // 88: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	109, // 89: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	116, // 90: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	110, // 91: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
 	16,  // 92: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	122, // 93: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	118, // 94: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	122, // 95: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	121, // 96: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	121, // 97: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	123, // 98: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	123, // 99: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	124, // 93: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	120, // 94: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	124, // 95: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	123, // 96: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	123, // 97: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	125, // 98: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	125, // 99: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
 	2,   // 100: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	123, // 101: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	123, // 102: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	126, // 103: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	127, // 104: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	130, // 105: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	130, // 106: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	130, // 107: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	125, // 101: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	125, // 102: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	128, // 103: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	129, // 104: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	132, // 105: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	132, // 106: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	132, // 107: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
 	0,   // 108: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	143, // 109: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	141, // 110: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	146, // 111: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	145, // 109: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	143, // 110: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	148, // 111: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
 	2,   // 112: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	148, // 113: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	114, // 114: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	148, // 115: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	150, // 113: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	116, // 114: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	150, // 115: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
 	2,   // 116: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	102, // 117: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	153, // 118: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	155, // 119: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	156, // 120: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	158, // 121: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	158, // 122: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	158, // 123: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	104, // 117: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	155, // 118: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	157, // 119: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	158, // 120: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	160, // 121: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	160, // 122: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	160, // 123: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
 	2,   // 124: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
 	2,   // 125: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	163, // 126: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	165, // 126: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
 	2,   // 127: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
 	2,   // 128: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	142, // 129: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	166, // 130: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	143, // 131: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	144, // 129: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	168, // 130: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	145, // 131: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
 	2,   // 132: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
 	2,   // 133: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	171, // 134: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	170, // 135: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	173, // 134: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	172, // 135: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
 	2,   // 136: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	180, // 137: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	180, // 138: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	180, // 139: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	177, // 140: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	176, // 141: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	171, // 142: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	175, // 143: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	146, // 144: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	181, // 145: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	182, // 137: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	182, // 138: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	182, // 139: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	179, // 140: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	178, // 141: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	173, // 142: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	177, // 143: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	148, // 144: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	183, // 145: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
 	2,   // 146: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
 	2,   // 147: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	176, // 148: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	178, // 148: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 149: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	171, // 150: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	188, // 151: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	188, // 152: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	188, // 153: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	173, // 150: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	190, // 151: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	190, // 152: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	190, // 153: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
 	154, // [154:154] is the sub-list for method output_type
 	154, // [154:154] is the sub-list for method input_type
 	154, // [154:154] is the sub-list for extension type_name
@@ -15882,14 +16029,14 @@ func file_command_proto_init() {
 	if File_command_proto != nil {
 		return
 	}
-	file_command_proto_msgTypes[50].OneofWrappers = []any{}
+	file_command_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   187,
+			NumMessages:   189,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

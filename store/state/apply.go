@@ -118,6 +118,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.attendSession(p)
 	case *command.Submit:
 		return a.submitSession(p)
+	case *command.CancelSession:
+		return a.cancelSession(p)
+	case *command.UnlockSubject:
+		return a.unlockSubject(p)
 	case *command.Retry:
 		return a.retryJob(p)
 	case *command.Complete:

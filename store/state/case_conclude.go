@@ -41,6 +41,9 @@ func (a *applier) finishCase(c *command.Case, s *command.Session, outcome string
 	outcome = concludedState(s, outcome)
 	s.State, s.Outcome, s.FinishedNs = outcome, outcome, a.ProposedAtNs
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	if err := a.settleAttempts(s); err != nil {
+		return err
+	}
 	if err := a.saveCase(c); err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ func (a *applier) enterIdentity(p *command.EnterIdentity) error {
 	if len(p.Identity) == 0 || len(p.Typed) == 0 || p.Screened == nil || (p.Triage == nil) != (p.Reason == "") {
 		return refuse(Malformed)
 	}
-	if s, err := load[command.Session](a, sessions, key(a.Tenant, c.Session)); err == nil && IsMonitoring(s) {
-		return refuse(SessionClosed) // the next file would replace the typed identity
+	if s, err := load[command.Session](a, sessions, key(a.Tenant, c.Session)); err == nil && (IsMonitoring(s) || IsReauthentication(s)) {
+		return refuse(SessionClosed) // the next file would replace the typed identity, and a re-authentication has no document
 	}
 	if len(c.Steps) >= maxSteps {
 		return refuse(TooManySteps)

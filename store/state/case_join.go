@@ -118,7 +118,7 @@ func (a *applier) mayFollow(c *command.Case) (bool, error) {
 // joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
 // a case that cannot follow, or else the oldest.
 func (a *applier) joinCases(s *command.Session) error {
-	if !a.isVersionActive(sinceJoinedCases) {
+	if !a.isVersionActive(sinceJoinedCases) || IsReauthentication(s) { // it has no hits of its own to decide
 		return nil
 	}
 	c, err := load[command.Case](a, cases, key(s.Tenant, s.Id))
@@ -141,7 +141,7 @@ func (a *applier) joinCases(s *command.Session) error {
 	for _, c := range all {
 		if c.State == CaseJoined {
 			joined = append(joined, c)
-		} else if isUndecidedHitCase(c) {
+		} else if isUndecidedHitCase(c) && !a.isAboutReauthentication(c) {
 			may, err := a.mayFollow(c)
 			if err != nil {
 				return err
@@ -266,7 +266,7 @@ func (a *applier) unrejectedCases(c *command.Case) (all []*command.Case, err err
 		if err != nil {
 			return nil, corruptRowError(sessions, key(c.Tenant, id), err)
 		}
-		if id == c.Session || !IsCleared(s) && s.State != InReview {
+		if id == c.Session || (!IsCleared(s) || IsReauthentication(s)) && s.State != InReview {
 			continue
 		}
 		f, err := load[command.Case](a, cases, key(c.Tenant, id))

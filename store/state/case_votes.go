@@ -50,7 +50,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	}
 	var accepting acceptance
 	if p.Outcome == Approved {
-		if err := a.requireScreening(p.Screened); err != nil {
+		if err := a.checkApprovingVote(c, p); err != nil {
 			return err
 		}
 		if accepting, err = a.requireClearance(c, p); err != nil {

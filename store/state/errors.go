@@ -39,6 +39,8 @@ const (
 	NoConsent          Refusal = "no_consent"     // the customer has not consented yet
 	TriesUsedUp        Refusal = "tries_used_up"
 	EvidenceMissing    Refusal = "evidence_missing"
+	NoFaceOnFile       Refusal = "no_face_on_file"   // the person has no approved identity verification with a stored face
+	TooManyAttempts    Refusal = "too_many_attempts" // too many of the person's re-authentications were not approved
 	StaleAttempt       Refusal = "stale_attempt"
 	SearchAgain        Refusal = "search_again" // a face was enrolled after the duplicate search
 	KeyReused          Refusal = "idempotency_key_reused"

@@ -54,3 +54,13 @@ func (v *View) Keys(name string) (all []string) {
 	})
 	return all
 }
+
+// RetentionStart returns when a person's retention periods begin.
+func (v *View) RetentionStart(tenant, subject string) (int64, error) {
+	u, err := v.Subject(tenant, subject)
+	if err != nil {
+		return 0, err
+	}
+	g, err := deletionDates(v, u, &command.Periods{}, v.Time())
+	return g.EndedNs, err
+}

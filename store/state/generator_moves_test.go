@@ -41,6 +41,7 @@ func (g *generator) moves(n int) {
 		{8, g.verification}, {6, g.sessionStep}, {8, g.caseMove}, {3, g.listMove}, {3, g.judgeMove}, {7, g.rescreen}, {4, g.holdMove}, {2, g.erasure},
 		{1, g.connectorMove},
 		{1, g.tariffMove},
+		{3, g.kindMove},
 		{1, g.trustMove},
 		{1, g.trialMove}, {2, g.retentionMove}, {2, g.blocklistMove}, {2, g.policyMove}, {2, g.webhookMove}, {2, g.userMove}, {2, g.keyMove},
 		{2, g.clusterMove}, {1, g.tenantMove}, {5, g.timeMove}, {1, g.restoreMove}, {3, g.modelMove}, {3, g.recomputeMove},
@@ -129,7 +130,7 @@ func (g *generator) proceed(s *command.Session) {
 		g.upload(s, state.SlotChip)
 		return
 	}
-	for _, slot := range state.RequiredSlots(state.KindIdentity) {
+	for _, slot := range state.RequiredSlots(s.Kind) {
 		if !slices.ContainsFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == slot && e.Refused == "" }) {
 			g.upload(s, slot)
 			return
@@ -170,6 +171,12 @@ func (g *generator) decideSession(s *command.Session) {
 	}
 	if g.usePacks(p.Template); g.oneIn(10) {
 		p.Template = nil
+	}
+	if !state.VerifiesPerson(s) {
+		p.Template, p.SameAs = nil, ""
+	}
+	if state.IsReauthentication(s) {
+		p.Identity = nil
 	}
 	g.stepAbout(s, g.with(c, p, s.Id, s.Subject))
 }

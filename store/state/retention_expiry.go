@@ -37,12 +37,16 @@ type reverseScanner interface {
 	scanReverse(t table, prefix, to []byte, do func(k, v []byte) bool)
 }
 
-// eachRecentID calls do for up to maxRecentIDs ids under a key, newest first. Ids sort by time.
-func eachRecentID(r reverseScanner, t table, under []byte, do func(id string) bool) {
+// eachRecentID calls do for up to maxRecentIDs ids under a key, newest first. Ids sort by time. An id that do
+// skips does not count towards the limit.
+func eachRecentID(r reverseScanner, t table, under []byte, do func(id string) (skipped, more bool)) {
 	n, prefix := 0, append(under[:len(under):len(under)], 0)
 	r.scanReverse(t, prefix, append(under[:len(under):len(under)], 1), func(k, _ []byte) bool {
-		n++
-		return do(string(k[len(prefix):])) && n < maxRecentIDs
+		skipped, more := do(string(k[len(prefix):]))
+		if !skipped {
+			n++
+		}
+		return more && n < maxRecentIDs
 	})
 }
 
@@ -73,20 +77,20 @@ func deletionDates(r reverseScanner, u *command.Subject, p *command.Periods, now
 		g.EndedNs = max(g.EndedNs, u.RelationshipNs)
 	}
 	sessionsOf := func(subject string) {
-		eachRecentID(r, sessionsBySubject, key(u.Tenant, subject), func(id string) bool {
+		eachRecentID(r, sessionsBySubject, key(u.Tenant, subject), func(id string) (skipped, more bool) {
 			var s *command.Session
-			if s, err = load[command.Session](r, sessions, key(u.Tenant, id)); err != nil {
-				return false
+			if s, err = load[command.Session](r, sessions, key(u.Tenant, id)); err != nil || !extendsRetention(s, u) {
+				return true, err == nil
 			}
 			monitored := IsMonitoring(s) && IsRescreened(s) && u.Relationship != RelationshipEnded
 			if g.EndedNs = max(g.EndedNs, s.FinishedNs); isCollecting(s) || s.State == Submitted || monitored {
 				g.EndedNs = now
 			}
-			return true
+			return false, true
 		})
 	}
 	sessionsOf(u.Id)
-	eachRecentID(r, links, key(u.Tenant, u.Id), func(subject string) bool { sessionsOf(subject); return err == nil })
+	eachRecentID(r, links, key(u.Tenant, u.Id), func(subject string) (skipped, more bool) { sessionsOf(subject); return false, err == nil })
 	g.PicturesNs, g.TemplatesNs, g.ResultsNs = addMonths(g.EndedNs, p.Pictures), addMonths(g.EndedNs, p.Templates), addMonths(g.EndedNs, p.Results)
 	return g, err
 }

@@ -25,7 +25,7 @@ func (a *applier) holdApprovedSessions(c *command.Case, category string) error {
 		if err != nil {
 			return corruptRowError(sessions, key(c.Tenant, id), err)
 		}
-		if id == c.Session || !IsCleared(s) {
+		if id == c.Session || !IsCleared(s) || IsReauthentication(s) {
 			continue
 		}
 		if held++; held > maxFollowers { // the next rescreening finds the others

@@ -81,6 +81,9 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	}
 	s.Attended = p.Session.GetAttended() && a.isVersionActive(sincePresence)
 	s.Subject, s.State = u.Id, Created
+	if err := a.chooseFace(s); err != nil {
+		return err
+	}
 	for _, e := range a.Events {
 		e.Subject = u.Id
 	}
@@ -169,7 +172,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 	if i >= 0 && s.Evidence[i].Challenged {
 		return refuse(TriesUsedUp)
 	}
-	if !isValidName(e.Id) || !isValidName(e.Blob) {
+	if !isValidName(e.Id) || !isValidName(e.Blob) || !AcceptsSlot(s.Kind, e.Slot) {
 		return refuse(Malformed)
 	}
 	t, err := a.loadTenant()
@@ -255,6 +258,9 @@ func (a *applier) submitSession(p *command.Submit) error {
 	if s.Retakes && firstSlotToRetake(s) != "" {
 		return refuse(EvidenceMissing)
 	}
+	if err := a.beginAttempt(s, p.MaxReauthentications); err != nil {
+		return err
+	}
 	if err := a.countSubmission(); err != nil {
 		return err
 	}
@@ -292,6 +298,9 @@ func (a *applier) finishSession(s *command.Session, state string) error {
 		a.countFailure(s)
 	}
 	s.State, s.FinishedNs = state, a.ProposedAtNs
+	if err := a.settleAttempts(s); err != nil {
+		return err
+	}
 	if SimulatedOutcome(s) != "" {
 		a.put(simulatedReviews, key(a.Tenant, s.Id), nil)
 	}
@@ -323,6 +332,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 	}
 	if again && p.Outcome != InReview { // only a reviewer may decide after a retake
 		return refuse(Malformed)
+	}
+	if err := a.checkCompletionOfKind(s, p); err != nil {
+		return err
 	}
 	if err := a.checkDecidingPack(p.Pack); err != nil {
 		return err

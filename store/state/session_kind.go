@@ -36,14 +36,10 @@ func AcceptsSlot(kind, slot string) bool {
 	return NeedsDocument(kind)
 }
 
-// Cancelled is how an expired session is shown if it was cancelled. It is never stored as a state, so that all
-// that applies to an expired session applies to a cancelled one.
-const Cancelled = "cancelled"
+// IsReauthentication reports whether a session is a re-authentication. It has no identity and enrols no face.
+func IsReauthentication(s *command.Session) bool { return s.GetKind() == KindReauthentication }
 
-// ShownState returns the state of a session for those who know Cancelled.
-func ShownState(s *command.Session) string {
-	if s.State == Expired && s.CancelledNs != 0 {
-		return Cancelled
-	}
-	return s.State
+// VerifiesPerson reports whether the approval of a session establishes who a person is.
+func VerifiesPerson(s *command.Session) bool {
+	return NeedsDocument(s.Kind) && NeedsSelfie(s.Kind) && !IsMonitoring(s)
 }

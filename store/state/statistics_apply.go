@@ -152,10 +152,27 @@ func (a *applier) countResult(s *command.Session, p *command.Complete) {
 	if p.Observed.GetAttack() {
 		tallies = append(tallies, Tally{CountAttacks, "", 1})
 	}
-	for score, bin := range p.Observed.GetScoreBins() { // count sorts them
-		tallies = append(tallies, ScoreTally(p.Pack, score, bin))
+	if VerifiesPerson(s) { // the scores of other kinds are distributed differently, and would show as drift
+		for score, bin := range p.Observed.GetScoreBins() { // count sorts them
+			tallies = append(tallies, ScoreTally(p.Pack, score, bin))
+		}
 	}
-	a.count(s, tallies...)
+	a.count(s, append(tallies, kindTallies(s.Kind, p.Outcome)...)...)
+}
+
+// kindTallies counts the first decision on a session that does not verify a person.
+func kindTallies(kind, outcome string) []Tally {
+	var approved uint64
+	if outcome == Approved {
+		approved = 1
+	}
+	switch kind {
+	case KindReauthentication:
+		return []Tally{{CountReauthentications, "", 1}, {CountReauthenticationsApproved, "", approved}}
+	case KindDocument:
+		return []Tally{{CountDocumentChecks, "", 1}, {CountDocumentChecksApproved, "", approved}}
+	}
+	return nil
 }
 
 // countFailure counts a session that ends without a decision. Only a FAIL or RETRY makes that an error of

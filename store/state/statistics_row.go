@@ -31,6 +31,11 @@ const (
 	CountComputeMS
 	CountReviewMS
 	CountAddedBytes
+	CountCancelled
+	CountReauthentications
+	CountReauthenticationsApproved
+	CountDocumentChecks
+	CountDocumentChecksApproved
 )
 
 // Counters whose label is a bin of durations: see DurationBin.

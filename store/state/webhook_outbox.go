@@ -71,6 +71,9 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) 
 		return nil
 	}
 	n := &command.Notice{Id: a.webhookEventID(s.Id), Type: what, Session: s.Id, State: s.State, AtNs: a.ProposedAtNs, SinceNs: a.ProposedAtNs}
+	if n.Cancelled = ShownState(s) == Cancelled; !VerifiesPerson(s) {
+		n.Kind = s.Kind
+	}
 	if what == EventDecided {
 		n.Outcome, n.Assurance, n.CloningExcluded = s.State, s.Assurance, s.CloningExcluded
 	}

@@ -42,6 +42,7 @@ var actions = map[command.Type]string{
 	command.Type_MONITOR_CUSTOMERS: "screening.file",
 	command.Type_END_MONITORING:    "monitoring.end",
 	command.Type_CHANGE_POLICY:     "rules.activate", command.Type_SETTLE_POLICY: "rules.approve", command.Type_SET_QUOTA: "tenant.change",
+	command.Type_CANCEL_SESSION: "session.cancel", command.Type_UNLOCK_SUBJECT: "subject.unlock",
 	command.Type_SET_BRANCH:    "client.branch",
 	command.Type_SET_TARIFF:    "config.tariff",
 	command.Type_PROPOSE_TRUST: "trust.propose", command.Type_SETTLE_TRUST: "trust.approve",

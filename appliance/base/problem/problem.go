@@ -43,6 +43,8 @@ const (
 	TicketInvalid   Kind = "ticket-invalid"
 	EvidenceMissing Kind = "evidence-missing"
 	TriesUsedUp     Kind = "tries-used-up"
+	NoFaceOnFile    Kind = "no-face-on-file"
+	TooManyAttempts Kind = "too-many-attempts"
 	SubjectErased   Kind = "subject-erased"
 	KeyReused       Kind = "idempotency-key-reused"
 	SetUpAlready    Kind = "set-up-already"
@@ -110,6 +112,9 @@ var kinds = map[Kind]struct {
 	TicketInvalid:   {401, "The capture link or its token is not valid", "ask the bank for a new link"},
 	EvidenceMissing: {409, "Evidence is missing", "upload the missing evidence and submit again"},
 	TriesUsedUp:     {409, "No attempts are left for this evidence", "start a new session"},
+	NoFaceOnFile:    {409, "The customer has no verified face on file", "verify the customer with a session of the kind identity"},
+	TooManyAttempts: {409, "The customer has no attempts at re-authentication left",
+		"verify the customer with a session of the kind identity, or have a reviewer unlock them ('gatehouse subject unlock')"},
 	SubjectErased:   {410, "The person was erased", "the data cannot be recovered; only the audit log and any blocklist entry remain"},
 	KeyReused:       {422, "The idempotency key was used for another request", "use a new key for a new request"},
 	SetUpAlready:    {409, "The cluster is already set up", "use an administrator's credential"},

@@ -154,7 +154,7 @@ func Refusal(r state.Refusal) error {
 	case state.SessionClosed:
 		return problem.New(problem.SessionClosed, "the session's current state does not allow this")
 	case state.SessionExpired:
-		return problem.New(problem.SessionExpired, "the session was not submitted in time")
+		return problem.New(problem.SessionExpired, "the session was not submitted in time, or was cancelled")
 	case state.TicketInvalid:
 		return problem.New(problem.TicketInvalid, "the link is no longer valid on this device")
 	case state.NoConsent:
@@ -163,7 +163,11 @@ func Refusal(r state.Refusal) error {
 	case state.TriesUsedUp:
 		return problem.New(problem.TriesUsedUp, "the slot has no attempts left")
 	case state.EvidenceMissing:
-		return problem.New(problem.EvidenceMissing, "the session needs a usable document_front and a usable selfie")
+		return problem.New(problem.EvidenceMissing, "the session lacks a usable picture")
+	case state.NoFaceOnFile:
+		return problem.New(problem.NoFaceOnFile, "the customer has no approved identity verification whose face is still stored")
+	case state.TooManyAttempts:
+		return problem.New(problem.TooManyAttempts, "too many re-authentications of this customer in a row were not approved")
 	case state.SubjectErased:
 		return problem.New(problem.SubjectErased, "the person was erased")
 	case state.KeyReused:

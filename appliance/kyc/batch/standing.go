@@ -82,7 +82,7 @@ func (r *Run) inspectSession(ctx context.Context, c *row, s *command.Session) (v
 			c.standing, c.openIn = append(c.standing, hits.OpenAlerts()...), s.Id
 		}
 	}
-	if state.IsMonitoring(s) {
+	if !state.VerifiesPerson(s) {
 		return nil, nil
 	}
 	h, err := r.s.store.History(u, s.Tenant, s.Id)

@@ -18,6 +18,7 @@ const (
 	VisualCheck   = "visual"         // pictures of the document were checked
 	ChipCheck     = "chip"           // the issuer's signature proves the document's data and portrait
 	UploadedPhoto = "uploaded_photo" // the caller supplied a photo, which was checked for passive liveness
+	NotChecked    = "none"           // the kind of session has no document, or no selfie
 	SpecimenCheck = "specimen"
 	TestCSCA      = "test_csca" // the chip was signed under the test CSCA, whose key is public
 )
@@ -43,6 +44,11 @@ func (a Assurance) String() string {
 		presence = "an uploaded photograph"
 	}
 	text := "document checked " + document + ", presence from " + presence
+	if a.Document == NotChecked {
+		text = "no document, compared with the face on file, presence from " + presence
+	} else if a.Presence == NotChecked {
+		text = "document checked " + document + ", nothing shows who presented it"
+	}
 	for _, check := range a.Waived {
 		if check == TestCSCA {
 			check = "CSCA"

@@ -148,6 +148,9 @@ func (w *verification) whyChipUnproven() string {
 		return "the chip may be a copy"
 	case w.reading.chip != document.ChipAgrees || len(w.document.Conflicts) > 0 || w.several != "":
 		return "the chip is not proven to be that of the pictured document"
+	case !w.v.scope.hasSelfie() && (c.printed == nil || !c.printed.Match):
+		return "the chip's portrait is not proven to be the printed one"
+	case !w.v.scope.hasSelfie():
 	case !c.matched:
 		return "the face match did not use the chip's portrait"
 	case c.refuted || (c.printed == nil || !c.printed.Match) && !w.comparison.Match:

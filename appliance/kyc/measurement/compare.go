@@ -23,9 +23,12 @@ const (
 	suspiciousMotion      = 1.25 * face.CopyMotion
 )
 
-// compare compares the selfie with the printed portrait and the chip's.
+// compare compares the selfie with the printed portrait and the chip's, or with the face on file.
 func (w *verification) compare(ctx context.Context) (err error) {
 	defer func() { w.picture = nil }()
+	if !w.v.scope.hasDocument() {
+		return w.compareWithFile()
+	}
 	if w.portrait != nil && w.selfie != nil {
 		if w.comparison, w.copied, err = w.compareSelfie(ctx, w.portrait); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package measurement
 
 import (
+	"cmp"
 	"fmt"
 
 	"gatehouse/appliance/kyc/ruleset"
@@ -95,7 +96,7 @@ func (w *verification) addMatchSignals(l *signalList, spent map[string]float64) 
 				w.copied.overlay.Correlation, w.copied.overlay.Motion, face.CopyCorrelation, face.CopyMotion)
 		}
 	}
-	m := &w.v.engine.Pack().Calibration.Match
+	m := &cmp.Or(w.matcher, w.v.engine).Pack().Calibration.Match
 	for _, t := range []struct {
 		name      string
 		threshold float64
@@ -121,7 +122,7 @@ func (w *verification) whyNotCompared() string {
 		return "no two faces to compare"
 	case w.selfie.defect != "":
 		return "the selfie's face is " + string(w.selfie.defect)
-	case w.matchedPortrait().defect != "" && !w.comparison.Match:
+	case w.v.scope.hasDocument() && w.matchedPortrait().defect != "" && !w.comparison.Match:
 		return "the portrait is " + string(w.matchedPortrait().defect)
 	}
 	return ""

@@ -51,7 +51,7 @@ func (w *verification) measure(ctx context.Context, in Evidence) error {
 	defer w.second.running.Wait()
 	var sides sync.WaitGroup
 	errs := make([]error, 2)
-	for i, side := range []func(context.Context, Evidence) error{w.measureDocument, w.measureSelfie} {
+	for i, side := range w.parts() {
 		sides.Go(func() {
 			ctx, end := w.v.engine.Begin(ctx)
 			defer end()

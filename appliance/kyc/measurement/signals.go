@@ -12,11 +12,14 @@ import (
 
 func (w *verification) buildResult() *Measurements {
 	r := Result{
-		Document: w.document, Print: printedFields(w.document), TimingsMS: w.clock.milliseconds(), Models: w.models(),
+		Document: w.document, TimingsMS: w.clock.milliseconds(), Models: w.models(),
 		Face:      Face{Comparison: w.comparison, Faces: w.faces, Quality: w.quality, Liveness: w.liveness},
 		Screening: w.screened, Holder: w.holderQuery(), Assurance: PictureAssurance(), sides: w.sides,
 	}
-	if w.portrait != nil {
+	if w.document != nil {
+		r.Print = printedFields(w.document)
+	}
+	if w.portrait != nil && w.document != nil {
 		r.Face.Portrait, r.Face.Page = &w.portrait.face, w.page
 	}
 	if w.selfie != nil {
@@ -39,15 +42,16 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	added := &signalList{m.policy.Reevaluate(r.Signals, attributes)}
 	m.addApplicantSignals(added)
 	if !m.standalone {
-		added.addSearch(l, r.TimingsMS["search"])
-		added.addReference(l)
+		w.v.scope.addGallerySignals(added, l, r.TimingsMS["search"])
 		added.simulateMatches(m.simulatedMatches)
 	}
-	r.Signals = m.policy.WithConnectorAnswers(added.signals, m.answers)
+	if r.Signals = added.signals; w.v.scope.hasDocument() {
+		r.Signals = m.policy.WithConnectorAnswers(r.Signals, m.answers)
+	}
 	if slices.ContainsFunc(r.Signals, func(s engine.Signal) bool { return s.Name == ruleset.SameIdentity && s.Status == engine.Failed }) {
 		r.EarlierSession = m.known.Session
 	}
-	rules := m.policy.Rules.WithAttributes(attributes)
+	rules := m.policy.Rules.WithAttributes(attributes).ForKind(w.v.scope.Kind)
 	if m.standalone {
 		rules = rules.WithoutGallery()
 	}
@@ -59,6 +63,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 		return nil, err
 	}
 	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage
+	w.v.scope.limit(&r.Assurance)
 	return &r, nil
 }
 
@@ -80,11 +85,15 @@ func (w *verification) models() []Model {
 // no name, number or date from the document.
 func (w *verification) signals(spent map[string]float64) []engine.Signal {
 	l := &signalList{}
-	w.addDocumentSignals(l, spent)
-	w.addPortraitSignals(l, spent)
-	w.addChipSignals(l, spent)
-	w.addSelfieSignals(l, spent)
-	w.addMatchSignals(l, spent)
+	if w.v.scope.hasDocument() {
+		w.addDocumentSignals(l, spent)
+		w.addPortraitSignals(l, spent)
+		w.addChipSignals(l, spent)
+	}
+	if w.v.scope.hasSelfie() {
+		w.addSelfieSignals(l, spent)
+		w.addMatchSignals(l, spent)
+	}
 	l.addScreening(w.screened)
 	return l.signals
 }

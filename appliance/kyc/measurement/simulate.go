@@ -33,10 +33,11 @@ type Specimen struct {
 // specimens' outcomes, and the rules then decide as usual. Each seed yields a different holder with a unique
 // face.
 func (v *Verifier) Simulate(seed string, all []Specimen) (*Run, error) {
-	r, err := v.newSimulation(seed, all)
+	r, err := v.newSimulation(seed, v.scope.specimensInScope(all))
 	if err != nil {
 		return nil, err
 	}
+	r.dropPartOutOfScope()
 	run := newRun(r.verification, func() {}, r.result)
 	r.verification.holder <- []match.Query{HolderQuery(r.document)}
 	if r.selfie != nil {

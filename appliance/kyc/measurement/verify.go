@@ -135,6 +135,7 @@ type Verifier struct {
 	second *engine.Engine // computes the selfie's second template; may be nil
 	policy *ruleset.Policy
 	trust  Trust
+	scope  Scope
 	now    func() time.Time
 	// slots limits concurrent verifications to the engine's workers plus two. One extra keeps the cores busy
 	// between verifications, and one is for a tenant with none running (package jobs); more would only hold
@@ -258,6 +259,7 @@ type verification struct {
 
 	comparison *face.Comparison
 	copied     *copyCheck
+	matcher    *engine.Engine // compared the selfie with the face on file; nil otherwise
 
 	expected ExpectedIdentity
 	// template and holder pass the selfie's template and the screening query to Run as soon as they are

@@ -120,7 +120,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	case came == state.InReview:
 		cmd.Triage = policy.EncodeTriage(r.Triage)
 	}
-	if len(r.Template.Vector) > 0 {
+	if len(r.Template.Vector) > 0 && state.VerifiesPerson(row) {
 		if cmd.Template, err = facesearch.SealTemplates(u, row.Id, r.Template, v.probe.Second()); err != nil {
 			return err
 		}

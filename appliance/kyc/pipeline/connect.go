@@ -5,13 +5,14 @@ import (
 
 	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/store/state"
 )
 
 // connect asks the tenant's connectors about the document's holder. While it waits, the job holds neither a worker
 // nor pictures.
 func (p *Pipeline) connect(ctx context.Context, v *verification) error {
 	by, err := p.policies.For(v.session.Tenant, v.pack.Calibration())
-	if err != nil || len(by.Settings.Connectors) == 0 {
+	if err != nil || len(by.Settings.Connectors) == 0 || !state.NeedsDocument(v.session.Kind) {
 		return err
 	}
 	if v.evidence != nil {

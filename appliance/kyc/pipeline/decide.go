@@ -35,12 +35,12 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 	tenant, subject, m := v.session.Tenant, v.session.Subject, v.measured
 	var searchResult *measurement.SearchResult
 	if v.found != nil {
-		searchResult, subject = &v.found.SearchResult, cmp.Or(v.found.SameAs, subject)
+		searchResult, subject = inScope(v.session, v.found.SearchResult), cmp.Or(v.found.SameAs, subject)
 	}
 	if v.policy, err = p.policies.For(tenant, v.pack.Calibration()); err != nil {
 		return err
 	}
-	if v.caller.Test == "" { // tests send invented holders under one reference
+	if v.caller.Test == "" && state.NeedsDocument(v.session.Kind) { // tests send invented holders under one reference
 		known, err := p.knownIdentity(tenant, subject)
 		if err != nil {
 			return err
@@ -176,14 +176,14 @@ func (p *Pipeline) knownIdentity(tenant, subject string) (*measurement.KnownIden
 	return nil, nil
 }
 
-// approvedIdentity returns the identity of an approved session. It returns nil for any other
+// approvedIdentity returns the identity of an approved identity verification. It returns nil for any other
 // session, and for one whose document was neither read nor typed.
 func (p *Pipeline) approvedIdentity(tenant, session string) (*measurement.KnownIdentity, error) {
 	var row *command.Session
 	var result *command.Result
 	var reviewed *command.Case
 	err := p.store.State.View(func(v *state.View) (err error) {
-		if row, err = v.Session(tenant, session); err != nil || row.State != state.Approved {
+		if row, err = v.Session(tenant, session); err != nil || row.State != state.Approved || !state.VerifiesPerson(row) {
 			return err
 		}
 		if result, err = v.Result(tenant, session); err != nil {

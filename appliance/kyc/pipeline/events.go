@@ -33,7 +33,9 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 		return e
 	}
 	doc := make(audit.DocumentProcess)
-	doc.Facts["type"] = r.Document.Type
+	if r.Document != nil {
+		doc.Facts["type"] = r.Document.Type
+	}
 	addSignalFacts(doc, r.Signals)
 	if err := p.addDocumentCommitments(doc, u, row, r.Document); err != nil {
 		return nil, err
@@ -85,6 +87,15 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 		made.Facts["reason_"+strconv.Itoa(i+1)] = code
 	}
 	all := []*command.Event{doc, face, live, looked, made}
+	switch row.Kind { // the log names no step that did not run
+	case state.KindReauthentication:
+		made.Facts["kind"], face.Facts["face_session"] = row.Kind, row.FaceSession
+		delete(looked.Facts, state.FaceListSubjects)
+		all = []*command.Event{face, live, looked, made}
+	case state.KindDocument:
+		made.Facts["kind"] = row.Kind
+		all = []*command.Event{doc, face, made} // the portrait is a face
+	}
 	if r.Screening != nil {
 		screened := make(audit.ScreeningPerform)
 		addSignalFacts(screened, r.Signals)
@@ -95,7 +106,7 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 		}
 		all = append(all, screened)
 	}
-	if len(r.Template.Vector) > 0 {
+	if len(r.Template.Vector) > 0 && state.VerifiesPerson(row) {
 		enrolled := make(audit.TemplateEnrol)
 		enrolled.Models = []string{r.Template.Model}
 		if l := r.Likeness; l != nil && l.Applicants != nil && came != state.Approved {

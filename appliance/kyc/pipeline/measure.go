@@ -28,6 +28,11 @@ func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.R
 	if v.other != nil && v.other.Model() != v.pack.Model() {
 		verifier = verifier.WithSecond(v.other.Engine)
 	}
+	scope, err := p.scopeOf(v)
+	if err != nil {
+		return nil, err
+	}
+	verifier = verifier.WithScope(scope)
 	switch v.caller.Test {
 	case "":
 		return verifier.Start(ctx, *v.evidence)
@@ -58,6 +63,9 @@ func (p *Pipeline) search(ctx context.Context, v *verification, run *measurement
 
 // screen compares the document's holder with the tenant's screening lists.
 func (p *Pipeline) screen(ctx context.Context, v *verification, run *measurement.Run) error {
+	if !state.NeedsDocument(v.session.Kind) {
+		return nil
+	}
 	holder, ok := run.Holder()
 	if !ok {
 		return nil // Run.Wait returns the cause

@@ -202,6 +202,8 @@ func (p *Pipeline) runAttempt(ctx context.Context, j jobs.Job) error {
 		return p.handleUnreachable(ctx, row, err)
 	case errors.As(err, &unusable):
 		err = p.returnUnusable(ctx, v.caller, row, unusable)
+	case hasLostFace(err):
+		err = p.fail(ctx, v.caller, row.Id, row.Attempt, string(state.NoFaceOnFile))
 	case errors.Is(err, errSimulatedFailure):
 		err = p.fail(ctx, v.caller, row.Id, row.Attempt, internalError)
 	}

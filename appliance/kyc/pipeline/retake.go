@@ -32,6 +32,9 @@ func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool)
 		}
 		for _, in := range r.Pictures(reason.Signal) {
 			slot := slotOf(in)
+			if !state.AcceptsSlot(row.Kind, slot) {
+				continue
+			}
 			unsent := state.EvidenceIn(row, slot) == nil
 			if again[slot] == "" && (records.TriesLeft(row, slot) > 0 || unsent && askForBack) {
 				again[slot] = reason.Code

@@ -21,7 +21,7 @@ func (p *Pipeline) verifyInRollout(ctx context.Context, v *verification, set *mo
 	deciding, _ := set.ForSession(s.ID)
 	canary := v.caller.Test == "" && deciding != set.Active
 	switch {
-	case set.Other == nil || set.Row.Stage == state.StagePromoted:
+	case set.Other == nil || set.Row.Stage == state.StagePromoted || !state.VerifiesPerson(v.session): // a trial compares whole verifications
 		return p.verify(ctx, v)
 	case v.session.Deaths > 0: // the next pack may have crashed the node
 		v.other = nil

@@ -167,6 +167,10 @@ func (k *Manager) checkVersion(document []byte, s *Settings, recent string) erro
 			return problem.New(problem.ClusterState, "capture and the event %s cannot be set before the cluster's upgrade is finalised", state.EventStaffAsked).
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave them out")
 		}
+		if _, ok := members["reauthentication"]; ok && !v.SupportsKinds() {
+			return problem.New(problem.ClusterState, "reauthentication cannot be set before the cluster's upgrade is finalised").
+				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave reauthentication out")
+		}
 		if _, ok := members["minimum_age"]; ok && !v.SupportsExpectedIdentity() {
 			return problem.New(problem.ClusterState, "a minimum age (minimum_age) cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_age out")

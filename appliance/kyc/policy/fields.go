@@ -82,6 +82,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help:   "Where a document without an MRZ prints its fields. Paste a layout file; try it first with gatehouse document read --layout."},
 		{Path: "minimum_age", Label: "Minimum age", Inputs: []Input{{Kind: Integer, Unit: "years", Default: strconv.Itoa(ruleset.DefaultMinimumAge)}},
 			Help: "A younger holder goes to review. 0 means no minimum."},
+		{Path: "reauthentication/max_attempts", Label: "Attempts at re-authentication", Inputs: period(state.DefaultMaxReauthentications, "in a row"),
+			Help: "After this many without an approval, the customer needs a full verification, or a reviewer must unlock them."},
 
 		{Section: "Review", Path: "review/minutes", Label: "Deadlines", Layout: Tuple, Inputs: deadlines,
 			Help: "The time to decide a case, by its priority. After that it is overdue."},

@@ -341,6 +341,8 @@ format: 1
 # require_chip:                 # these go to review unless their chip proves them
 #   - {type: passport, issuers: [AUT]}
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
+# reauthentication:
+#   max_attempts: 5             # failed attempts of one customer in a row
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority

@@ -47,8 +47,12 @@ type Settings struct {
 	// Layouts holds the bank's own layouts of documents without an MRZ, each as layout.Parse reads it.
 	Layouts []map[string]any `json:"layouts"`
 	// MinimumAge is the age below which a holder goes to review; nil: 18.
-	MinimumAge *int `json:"minimum_age"`
-	Review     struct {
+	MinimumAge       *int `json:"minimum_age"`
+	Reauthentication struct {
+		// MaxAttempts is how many re-authentications of one customer may fail in a row; 0 means the default.
+		MaxAttempts int `json:"max_attempts"`
+	} `json:"reauthentication"`
+	Review struct {
 		// Minutes is the deadline for a case, per priority. If empty, the defaults apply.
 		Minutes []int `json:"minutes"`
 		// Reasons sets the triage per reason code, or per prefix before its first dot.
@@ -126,6 +130,8 @@ const (
 	maxName    = 60
 	// maxMinimumAge leaves room for products for pensioners.
 	maxMinimumAge = 100
+	// maxReauthentications is the most failed attempts in a row that NIST SP 800-63B, 5.2.3, allows with liveness detection.
+	maxReauthentications = 10
 	// minListDays leaves time for the alarm, which fires after two days. maxListDays is a year, by which time
 	// a list lacks a whole year of additions.
 	minListDays, maxListDays = 3, 365
@@ -180,6 +186,9 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	s.checkLayouts(d, around != nil)
 	if age := s.MinimumAge; age != nil && (*age < 0 || *age > maxMinimumAge) {
 		d.AddMistake("minimum_age", "minimum_age must be 0 to %d (0 means no minimum)", maxMinimumAge)
+	}
+	if n := s.Reauthentication.MaxAttempts; n < 0 || n > maxReauthentications {
+		d.AddMistake("reauthentication/max_attempts", "max_attempts must be 1 to %d", maxReauthentications)
 	}
 	s.checkReview(d)
 	s.checkScreening(d)

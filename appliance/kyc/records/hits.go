@@ -27,7 +27,7 @@ func (s *Store) Hits(ctx context.Context, lists *screening.Service, row *command
 	if all != nil && all.Missing == screening.NoName && len(h.Queries) > 0 {
 		all.Missing = ""
 	}
-	if row.State == state.InReview {
+	if row.State == state.InReview && !state.IsReauthentication(row) {
 		now, err := lists.Search(ctx, row.Tenant, row.Subject, h.Queries...)
 		if err != nil {
 			return nil, err

@@ -63,6 +63,14 @@ func (s *Store) Label(tenant, subject, session string) (Label, error) {
 	if l.Reference, err = OpenReference(u, row); err != nil {
 		return Label{}, err
 	}
+	if asked, err := s.Session(tenant, session); err == nil && state.IsReauthentication(asked) { // it has the identity of the face on file
+		if from, err := s.Session(tenant, asked.FaceSession); err == nil {
+			if u, err = s.SubjectKey(tenant, from.Subject); err != nil {
+				return Label{}, err
+			}
+			session = from.Id
+		}
+	}
 	sessions := []string{session}
 	if session == "" {
 		if sessions, err = s.sessionsByTrust(tenant, subject); err != nil {
@@ -87,15 +95,19 @@ func (s *Store) identify(l *Label, u *keys.Subject, tenant string, sessions []st
 	return nil
 }
 
-// sessionsByTrust returns a subject's approved sessions and then its others, each newest first.
+// sessionsByTrust returns a subject's approved identity verifications, its approved document checks and then its other
+// sessions that can have a name, each newest first.
 func (s *Store) sessionsByTrust(tenant, subject string) ([]string, error) {
-	var approved, others []string
+	var approved, documents, others []string
 	err := s.State.View(func(v *state.View) error {
 		for _, session := range slices.Backward(v.SubjectSessionIDs(tenant, subject, MaxSessionsRead)) {
 			switch row, err := v.Session(tenant, session); {
 			case errors.Is(err, state.ErrNotFound):
 			case err != nil:
 				return err
+			case state.IsReauthentication(row):
+			case row.State == state.Approved && !state.VerifiesPerson(row):
+				documents = append(documents, session)
 			case row.State == state.Approved:
 				approved = append(approved, session)
 			default:
@@ -104,5 +116,5 @@ func (s *Store) sessionsByTrust(tenant, subject string) ([]string, error) {
 		}
 		return nil
 	})
-	return append(approved, others...), err
+	return slices.Concat(approved, documents, others), err
 }

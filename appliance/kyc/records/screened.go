@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine"
@@ -15,6 +16,9 @@ const HeldRule = "screening.history"
 // NotScreened returns why the customer counted as not screened at the decision, or "". It goes by the signals, so
 // it holds for decisions of earlier releases too, and reveals nothing that was redacted from them.
 func (d *Decision) NotScreened() string {
+	if d.Assurance.Document == measurement.NotChecked { // rescreening covers a customer who re-authenticates
+		return ""
+	}
 	if !slices.ContainsFunc(d.Signals, func(s engine.Signal) bool { return s.Name == ruleset.Lists }) {
 		return screening.NoList
 	}

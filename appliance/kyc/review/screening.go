@@ -33,6 +33,9 @@ func (s *Service) NeedsName(c *command.Case) (needed bool, err error) {
 		if _, err := v.Identity(c.Tenant, c.Session); !errors.Is(err, state.ErrNotFound) {
 			return err
 		}
+		if row, err := v.Session(c.Tenant, c.Session); err == nil && state.IsReauthentication(row) {
+			return nil
+		}
 		lists, err := v.Lists(c.Tenant)
 		needed = slices.ContainsFunc(lists, state.ListApplies)
 		return err

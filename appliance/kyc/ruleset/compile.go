@@ -29,6 +29,8 @@ type Rules struct {
 	mandatory  []compiledRule
 	supplied   []compiledRule // mandatory rules that are applied on the set's behalf
 	attributes Attributes
+	kind       string   // of the session; empty for an identity verification
+	absent     []string // the signals that this kind lacks, which count as passed
 	otherwise  []scoreBand
 	examples   []Example
 	without    []string // disabled rules of the default set

@@ -29,7 +29,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 	if err != nil {
 		return Decision{}, err
 	}
-	held = r.adaptWithoutMRZ(held, f)
+	held = r.adaptWithoutMRZ(r.addUnexcused(ctx, held, signals), f)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
 	}
@@ -44,6 +44,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 		held = append(held, r.newReason(e, "duty.screened", NoHit, Review))
 	}
 	f.specifyHitReasons(held)
+	r.rewordForKind(held)
 	held = r.applyConnectors(held, signals)
 	for _, level := range []Outcome{Rejected, Review} {
 		for _, reason := range held {
@@ -94,6 +95,7 @@ func (r *Rules) evaluate(ctx context.Context, variables map[string]any) ([]Reaso
 			return nil, fmt.Errorf("rule %q: %w: together with the rules before it, it costs more than %d units for this decision", c.ID, ErrCost, costLimit)
 		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
+		case err != nil && r.readsAbsent(c, err):
 		case err != nil:
 			e := explanation{Reason: "unjudged", Text: "this rule could not be evaluated: " + describeFailure(err), Escalate: c.Escalate}
 			reasons = append(reasons, r.newReason(e, c.ID, c.signal, Review))
@@ -104,9 +106,12 @@ func (r *Rules) evaluate(ctx context.Context, variables map[string]any) ([]Reaso
 	return reasons, nil
 }
 
-// describeFailure explains why a condition has no result. CEL reports a missing value as a missing key.
+// missingKey starts CEL's error for a value that was not measured.
+const missingKey = "no such key: "
+
+// describeFailure explains why a condition has no result.
 func describeFailure(err error) string {
-	signal, missing := strings.CutPrefix(err.Error(), "no such key: ")
+	signal, missing := strings.CutPrefix(err.Error(), missingKey)
 	switch {
 	case !missing:
 		return err.Error()
@@ -155,6 +160,11 @@ func (r *Rules) variables(signals []engine.Signal) map[string]any {
 			if got.Value != nil {
 				values[s.Name] = *got.Value
 			}
+		}
+	}
+	for _, name := range r.absent {
+		if !passed[name] && !failed[name] {
+			available, passed[name] = append(available, name), true
 		}
 	}
 	to := types.DefaultTypeAdapter.NativeToValue

@@ -24,6 +24,7 @@ import (
 type Request struct {
 	Kind      string
 	Reference string // the bank's ID for the person; may be empty
+	Subject   string // names the customer of a re-authentication in place of Reference
 	Batch     bool
 	Metadata  map[string]string // defined by the bank
 	Expected  measurement.ExpectedIdentity
@@ -34,11 +35,17 @@ type Request struct {
 
 // Create creates a session. A repeated request returns the session as it was created.
 func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *proposal.Idempotency) (*Session, error) {
+	if r.Kind == state.KindReauthentication { // another node may just have approved or unlocked the customer
+		if err := s.store.Cluster.Read(ctx); err != nil {
+			return nil, err
+		}
+	}
 	t, err := s.store.TenantKey(c.Tenant)
 	if err != nil {
 		return nil, err
 	}
-	if again, err := proposal.LookupReplay(s.store.State, c.Client, idem); err != nil || again == nil {
+	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
+	if err != nil || again == nil {
 		if err := errors.Join(err, s.checkQuota(c.Tenant)); err != nil {
 			return nil, err
 		}
@@ -75,6 +82,18 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 			return err
 		})
 		if err != nil {
+			return nil, err
+		}
+	}
+	if r.Subject != "" {
+		_, named, err := s.store.Subject(c.Tenant, r.Subject)
+		if err != nil {
+			return nil, err
+		}
+		known = []*command.Subject{named}
+	}
+	if again == nil {
+		if err := s.checkKind(c.Tenant, r, known); err != nil {
 			return nil, err
 		}
 	}

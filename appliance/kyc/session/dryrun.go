@@ -138,7 +138,7 @@ func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now
 	}
 	var came [2]ruleset.Decision
 	for i, p := range []*ruleset.Policy{now, then} {
-		if came[i], err = p.Rules.WithAttributes(attributes).Decide(ctx, p.Reevaluate(past.Signals, attributes)); err != nil {
+		if came[i], err = p.Rules.WithAttributes(attributes).ForKind(row.Kind).Decide(ctx, p.Reevaluate(past.Signals, attributes)); err != nil {
 			return nil, err
 		}
 	}

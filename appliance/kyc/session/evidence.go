@@ -45,6 +45,9 @@ type content struct {
 
 // openUpload checks what can be known of an upload before it is stored.
 func (s *Service) openUpload(c access.Caller, row *command.Session, up Upload) (*content, error) {
+	if err := CheckSlot(row.Kind, up.Slot); err != nil {
+		return nil, err
+	}
 	if state.LookupSlot(up.Slot).Kind == state.ChipSlot {
 		return s.packChip(c, row, cmp.Or(up.Chip, &chip.Files{}))
 	}

@@ -43,7 +43,7 @@ func (s *Service) writeCSV(ctx context.Context, c access.Caller, q Query, w io.W
 	out := sheet.NewWriter(w)
 	out.Comma = separator
 	if err := out.Write([]string{"session", "customer", "reference", "name", "state", "outcome_of_rules", "reasons", "created_at", "submitted_at",
-		"finished_at", "consent_given_at", "consent_channel", "consent_text_version", "note"}); err != nil {
+		"finished_at", "consent_given_at", "consent_channel", "consent_text_version", "note", "kind"}); err != nil {
 		return err
 	}
 	for q.Limit = viewBatch; ; {
@@ -94,8 +94,8 @@ func (s *Service) exportRow(row *command.Session) ([]string, error) {
 		return formatTime(time.Unix(0, ns))
 	}
 	reasons := slices.DeleteFunc(slices.Clone(row.Reasons), func(code string) bool { return code == "" })
-	return []string{row.Id, row.Subject, l.Reference, l.Name, row.State, outcome, strings.Join(reasons, " "), at(row.CreatedNs), at(row.SubmittedNs),
-		at(row.FinishedNs), at(row.Consent.GetGivenAtNs()), row.Consent.GetChannel(), row.Consent.GetTextVersion(), note}, nil
+	return []string{row.Id, row.Subject, l.Reference, l.Name, state.ShownState(row), outcome, strings.Join(reasons, " "), at(row.CreatedNs),
+		at(row.SubmittedNs), at(row.FinishedNs), at(row.Consent.GetGivenAtNs()), row.Consent.GetChannel(), row.Consent.GetTextVersion(), note, row.Kind}, nil
 }
 
 // outcomeOfRules returns the rules' first decision on a session, which is the one that the statistics count, or "" if

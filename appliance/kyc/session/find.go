@@ -30,6 +30,8 @@ type MetadataPair struct{ Key, Value string }
 type Query struct {
 	Reference      string // the bank's ID for the person
 	State, Outcome string
+	Kind           string
+	NotCancelled   bool      // leaves out the cancelled sessions, which otherwise count as expired
 	After, Before  time.Time // creation time; After is inclusive, Before exclusive
 	Metadata       MetadataPair
 	Monitoring     bool   // only monitoring records
@@ -39,7 +41,8 @@ type Query struct {
 }
 
 func (q *Query) matches(s *command.Session) bool {
-	return (!q.Monitoring || state.IsMonitoring(s)) && (q.State == "" || q.State == s.State) &&
+	return (!q.Monitoring || state.IsMonitoring(s)) && (q.Kind == "" || q.Kind == s.Kind) &&
+		(q.State == "" || q.State == s.State && !q.NotCancelled || q.State == state.ShownState(s)) &&
 		(q.Outcome == "" || q.Outcome == s.Outcome && s.State != state.Erased) &&
 		(q.After.IsZero() || s.CreatedNs >= q.After.UnixNano()) &&
 		(q.Before.IsZero() || s.CreatedNs < q.Before.UnixNano())

@@ -56,7 +56,13 @@ func (s *Service) submit(ctx context.Context, c access.Caller, session string, i
 	defer release()
 	e := proposal.Event(c, audit.SessionSubmit, "session", row.Id)
 	e.Subject = row.Subject
-	a, err := s.store.Propose(ctx, c, command.Type_SUBMIT, &command.Submit{Session: row.Id, Node: s.nodes.Assign()}, idem, e)
+	p := &command.Submit{Session: row.Id, Node: s.nodes.Assign()}
+	if state.IsReauthentication(row) {
+		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
+			return err
+		}
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_SUBMIT, p, idem, e)
 	if errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
 		return explainMissing(row, err)
 	}

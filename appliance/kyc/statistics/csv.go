@@ -117,6 +117,8 @@ func (t Totals) figures(restricted bool) []figure {
 		number("result_median_seconds", t.TimeToResult.Median.Seconds(), t.Verifications > 0),
 		number("result_p90_seconds", t.TimeToResult.P90.Seconds(), t.Verifications > 0),
 		number("compute_seconds", t.ComputeTime.Seconds(), true), number("review_minutes", t.ReviewTime.Minutes(), true), count("added_bytes", t.AddedBytes),
+		count("cancelled", t.Cancelled), count("reauthentications", t.Reauthentications), count("reauthentications_approved", t.ReauthenticationsApproved),
+		count("document_checks", t.DocumentChecks), count("document_checks_approved", t.DocumentChecksApproved),
 	}
 	if !restricted {
 		all = append(all, count("suspected", t.Suspected), count("attacks", t.Attacks))

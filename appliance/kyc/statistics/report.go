@@ -85,9 +85,14 @@ type Totals struct {
 	Review        uint64 // sent to review
 	Rejected      uint64 // rejected automatically
 	Retaken       uint64 // sessions that were asked for a new picture for the first time
-	Expired       uint64 // sessions that were not submitted in time
+	Expired       uint64 // sessions that were not submitted in time, or cancelled
+	Cancelled     uint64 // those of Expired that were cancelled
 	Failed        uint64 // sessions that ended without a decision
 	Errors        uint64 // those of Failed that the appliance caused, not the pictures
+
+	// These are the parts of Verifications and Approved that did not verify a person's identity.
+	Reauthentications, ReauthenticationsApproved uint64
+	DocumentChecks, DocumentChecksApproved       uint64
 
 	ReviewApproved uint64 // verifications in review whose first decision was an approval
 	ReviewRejected uint64

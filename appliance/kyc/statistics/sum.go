@@ -54,6 +54,8 @@ func (s *sum) totals() Totals {
 		Started: p[state.CountStarted], Verifications: p[state.CountApproved] + p[state.CountReview] + p[state.CountRejected],
 		Approved: p[state.CountApproved], Review: p[state.CountReview], Rejected: p[state.CountRejected],
 		Retaken: p[state.CountRetaken], Expired: p[state.CountExpired], Failed: p[state.CountFailed], Errors: p[state.CountErrors],
+		Reauthentications: p[state.CountReauthentications], ReauthenticationsApproved: p[state.CountReauthenticationsApproved],
+		DocumentChecks: p[state.CountDocumentChecks], DocumentChecksApproved: p[state.CountDocumentChecksApproved], Cancelled: p[state.CountCancelled],
 		ReviewApproved: p[state.CountReviewApproved], ReviewRejected: p[state.CountReviewRejected],
 		DeadlinesMet: p[state.CountDeadlinesMet], OtherDecisions: p[state.CountOtherDecisions],
 		Suspected: p[state.CountSuspected], Attacks: p[state.CountAttacks],

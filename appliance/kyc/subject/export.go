@@ -30,6 +30,7 @@ import (
 type sessionExport struct {
 	Session  string                       `json:"session"`
 	Created  time.Time                    `json:"created_at"`
+	Kind     string                       `json:"kind"`
 	State    string                       `json:"state"`
 	Consent  consent                      `json:"consent,omitzero"`
 	Metadata map[string]string            `json:"metadata,omitempty"`
@@ -120,7 +121,8 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &sessionExport{Session: row.Id, Created: time.Unix(0, row.CreatedNs).UTC(), State: row.State, row: row, evidence: map[string]*command.Evidence{},
+	r := &sessionExport{Session: row.Id, Created: time.Unix(0, row.CreatedNs).UTC(), Kind: row.Kind, State: row.State,
+		row: row, evidence: map[string]*command.Evidence{},
 		Consent: consent{row.Consent.GetTextVersion(), time.Unix(0, row.Consent.GetGivenAtNs()).UTC(), row.Consent.GetChannel()}}
 	u, _, err := s.store.Subject(tenant, row.Subject)
 	if err != nil {

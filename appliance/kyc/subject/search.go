@@ -25,8 +25,8 @@ type Matches struct {
 // Match is a customer whom a search has found.
 type Match struct {
 	records.Label
-	// State is that of the newest session, or empty if there is none.
-	State     string
+	// State and Kind are those of the newest session that is no re-authentication, or empty if there is none.
+	State, Kind string
 	CreatedNs int64
 }
 
@@ -60,12 +60,15 @@ func (s *Service) Search(ctx context.Context, c access.Caller, text string) (*Ma
 				continue
 			}
 			m := Match{Label: l, CreatedNs: row.CreatedNs}
-			if sessions := v.SubjectSessionIDs(c.Tenant, subject, maxSessionsShown); len(sessions) > 0 {
-				newest, err := v.Session(c.Tenant, sessions[len(sessions)-1])
+			for _, session := range slices.Backward(v.SubjectSessionIDs(c.Tenant, subject, maxSessionsShown)) {
+				newest, err := v.Session(c.Tenant, session)
 				if err != nil {
 					return err
 				}
-				m.State = newest.State
+				if !state.IsReauthentication(newest) {
+					m.State, m.Kind = state.ShownState(newest), newest.Kind
+					break
+				}
 			}
 			out.Customers = append(out.Customers, m)
 		}

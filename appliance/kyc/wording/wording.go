@@ -26,12 +26,30 @@ func lookup(all []Label, code string) string {
 func States() []Label {
 	return []Label{{state.InReview, "in review"}, {state.Approved, "approved"}, {state.Rejected, "rejected"},
 		{state.Created, "begun"}, {state.Collecting, "waiting for pictures"}, {state.Submitted, "being verified"},
-		{state.Expired, "expired"}, {state.Failed, "failed"}, {state.Erased, "erased"},
+		{state.Expired, "expired"}, {state.Cancelled, "cancelled"}, {state.Failed, "failed"}, {state.Erased, "erased"},
 		{state.Monitored, "monitored, not verified"}, {state.Unmonitored, "no longer monitored"}}
 }
 
 // State returns a session's state as it stands within a sentence.
 func State(code string) string { return lookup(States(), code) }
+
+// Kinds returns the kinds of session that staff can start.
+func Kinds() []Label {
+	return []Label{{state.KindIdentity, "Verification"}, {state.KindReauthentication, "Re-authentication"}, {state.KindDocument, "Document check"}}
+}
+
+// Kind returns what a session of a kind is called.
+func Kind(code string) string {
+	return lookup(append(Kinds(), Label{state.KindMonitoring, "Monitoring record"}), cmp.Or(code, state.KindIdentity))
+}
+
+// KindCaveat returns what the approval of a kind of session does not say, or "" if it verifies a person.
+func KindCaveat(code string) string {
+	return map[string]string{
+		state.KindReauthentication: "The selfie is compared with the face of the customer’s approved verification. No document is checked.",
+		state.KindDocument:         "Only the document is checked. Nothing shows who presented it, so no identity is verified.",
+	}[code]
+}
 
 // Purposes returns the purposes for which personal data is read, the most common first.
 func Purposes() []Label {

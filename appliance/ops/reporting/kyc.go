@@ -41,7 +41,10 @@ type Customer struct {
 // Session is a verification or a monitoring record.
 type Session struct {
 	ID          string    `json:"id"`
+	Kind        string    `json:"kind"`
 	State       string    `json:"state"`
+	Cancelled   bool      `json:"cancelled,omitempty"`    // of an expired session
+	FaceSession string    `json:"face_session,omitempty"` // of a re-authentication
 	Failure     string    `json:"failure,omitempty"`
 	CreatedBy   Actor     `json:"created_by,omitzero"`
 	CreatedAt   time.Time `json:"created_at"`

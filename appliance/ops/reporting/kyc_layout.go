@@ -69,8 +69,12 @@ func (r *KYC) layOut() *document.Document {
 // An abandoned attempt must not hide an approval.
 func (r *KYC) headline() document.Notice {
 	i := slices.IndexFunc(r.Sessions, func(x *Session) bool { return x.State == state.InReview })
+	isDecided := func(x *Session) bool { return x.State == state.Approved || x.State == state.Rejected }
+	if i < 0 { // other kinds say less about the customer
+		i = slices.IndexFunc(r.Sessions, func(x *Session) bool { return isDecided(x) && state.NeedsDocument(x.Kind) && state.NeedsSelfie(x.Kind) })
+	}
 	if i < 0 {
-		i = slices.IndexFunc(r.Sessions, func(x *Session) bool { return x.State == state.Approved || x.State == state.Rejected })
+		i = slices.IndexFunc(r.Sessions, isDecided)
 	}
 	x := r.Sessions[max(i, 0)]
 	n := x.outcome()

@@ -21,7 +21,7 @@ func (x *Session) kind() string {
 	if x.Monitored != nil {
 		return "Monitoring record"
 	}
-	return "Verification"
+	return wording.Kind(x.Kind)
 }
 
 // outcome says how a session stands, and who has decided it.
@@ -34,6 +34,8 @@ func (x *Session) outcome() document.Notice {
 			cmp.Or(strings.Join(review.ShortReasons(x.Case.reasons()), "; "), "the case") + "."
 	case x.State == state.Erased:
 		n.Text = "The data of this session was deleted."
+	case x.Cancelled:
+		n.Title, n.Text = "Cancelled", "The session was cancelled before a decision."
 	case x.State == state.Expired || x.State == state.Failed:
 		n.Text = "The session ended without a decision" + prefixed(": ", x.Failure) + "."
 	case n.Tone == "" && x.Monitored == nil:
@@ -47,6 +49,9 @@ func (x *Session) outcome() document.Notice {
 	}
 	if x.Monitored != nil {
 		n.Text = join("\n", "The customer is from a file of the bank. No identity was verified here.", n.Text)
+	}
+	if caveat := wording.KindCaveat(x.Kind); caveat != "" {
+		n.Title, n.Text = x.kind()+": "+strings.ToLower(n.Title), join("\n", caveat, n.Text)
 	}
 	if d := x.Decision; d != nil && d.NotScreened != "" {
 		n.Text += "\nAt the decision of the rules, the customer was not screened: " + d.NotScreened + "."
@@ -118,7 +123,7 @@ func (x *Session) facts() document.Facts {
 	}
 	all := facts(code("Session ID", x.ID), fact("Started", join(" by ", formatTime(x.CreatedAt), x.CreatedBy.String())),
 		fact("Submitted", formatTime(x.SubmittedAt)), fact("Finished", formatTime(x.FinishedAt)), fact("In review since", formatTime(x.InReviewSince)),
-		fact("Monitoring ended", formatTime(x.MonitoringEndedAt)),
+		code("Compared with the face of", x.FaceSession), fact("Monitoring ended", formatTime(x.MonitoringEndedAt)),
 		fact("Consent", consent), fact("Expected name", x.Expected.Name), fact("Expected date of birth", x.Expected.Birth))
 	for _, key := range slices.Sorted(maps.Keys(x.Metadata)) {
 		all = append(all, fact("Metadata: "+key, x.Metadata[key]))

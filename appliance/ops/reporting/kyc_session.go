@@ -26,7 +26,8 @@ func (s *Service) session(ctx context.Context, c access.Caller, of string) (*Ses
 	if err != nil {
 		return nil, err
 	}
-	x := &Session{ID: row.Id, State: row.State, Failure: row.Failure, CreatedBy: s.actor(c, row.CreatedBy), CreatedAt: timeFromNs(row.CreatedNs),
+	x := &Session{ID: row.Id, Kind: row.Kind, State: row.State, Cancelled: state.ShownState(row) == state.Cancelled, FaceSession: row.FaceSession,
+		Failure: row.Failure, CreatedBy: s.actor(c, row.CreatedBy), CreatedAt: timeFromNs(row.CreatedNs),
 		SubmittedAt: timeFromNs(row.SubmittedNs), FinishedAt: timeFromNs(row.FinishedNs), MonitoringEndedAt: timeFromNs(row.MonitoringEndedNs)}
 	if row.State == state.Erased {
 		return x, nil

@@ -18,12 +18,14 @@ type message struct {
 }
 
 type messageData struct {
-	Session string `json:"session,omitempty"`
-	State   string `json:"state,omitempty"`
-	Outcome string `json:"outcome,omitempty"`
-	Case    string `json:"case,omitempty"`    // set if the session has a review case
-	Webhook string `json:"webhook,omitempty"` // set in test messages
-	Test    bool   `json:"test,omitempty"`    // set for a test tenant
+	Session   string `json:"session,omitempty"`
+	State     string `json:"state,omitempty"`
+	Kind      string `json:"kind,omitempty"`      // set unless it is an identity verification
+	Cancelled bool   `json:"cancelled,omitempty"` // the state stays expired, because receivers name no API version
+	Outcome   string `json:"outcome,omitempty"`
+	Case      string `json:"case,omitempty"`    // set if the session has a review case
+	Webhook   string `json:"webhook,omitempty"` // set in test messages
+	Test      bool   `json:"test,omitempty"`    // set for a test tenant
 	// Assurance is set if a decision rests on more than pictures of the document.
 	Assurance assurance `json:"assurance,omitzero"`
 }
@@ -35,6 +37,6 @@ type assurance struct {
 
 func encodeMessage(of *command.Tenant, n *command.Notice) ([]byte, error) {
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
-		messageData{Session: n.Session, State: n.State, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
+		messageData{Session: n.Session, State: n.State, Kind: n.Kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
 			Assurance: assurance{n.Assurance, n.CloningExcluded}}})
 }

@@ -54,7 +54,7 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 		p.Pairs = append(p.Pairs, applicant.withChip(*own, seen)...)
 		p.Pairs = p.Pairs[:min(len(p.Pairs), maxPairs)]
 	}
-	return read, nil
+	return read, v.addFaceOnFile(p, applicant)
 }
 
 // addPastEvidence adds the evidence of a decided case. As on the page of a session, that takes a purpose and a

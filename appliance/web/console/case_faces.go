@@ -41,9 +41,13 @@ func (f *facesOf) ownPair() *ui.FacePair {
 	}
 	portrait.Role, selfie.Role, selfie.Name = "Document", "Selfie", "Applicant"
 	selfie.Lines, portrait.Lines = selfie.Lines[len(selfie.Lines)-1:], portrait.Lines[:len(portrait.Lines)-1]
-	pair := &ui.FacePair{Name: "Applicant", Faces: []ui.Face{portrait, selfie}}
+	return &ui.FacePair{Name: "Applicant", Faces: []ui.Face{portrait, selfie}, Scale: f.matchScale()}
+}
+
+// matchScale returns the result of the session's face match, or nil if there is none.
+func (f *facesOf) matchScale() (scale *ui.Scale) {
 	if f.Decision == nil {
-		return pair
+		return nil
 	}
 	for _, s := range f.Decision.Signals {
 		if s.Name == ruleset.Match && s.Value != nil && s.Threshold != nil {
@@ -51,11 +55,11 @@ func (f *facesOf) ownPair() *ui.FacePair {
 			if *s.Value < *s.Threshold {
 				verdict = ui.Badge{Text: "Too low", Tone: "warn"}
 			}
-			pair.Scale = similarityScale(*s.Value, *s.Threshold, verdict)
-			pair.Scale.Passes = true
+			scale = similarityScale(*s.Value, *s.Threshold, verdict)
+			scale.Passes = true
 		}
 	}
-	return pair
+	return scale
 }
 
 // pairsWith returns the two persons' selfies, which the search has compared, and their portraits.

@@ -94,6 +94,7 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 	p.MayErase, p.MayExport, p.MayHold = v.mayOpen("eraseCustomer"), v.mayOpen("exportCustomer"), v.mayOpen("setHold")
 	p.MayUnmonitor = u.Monitoring != nil && u.Monitoring.MonitoringEndedNs == 0 && v.mayOpen("endMonitoring")
 	p.MayBlock, p.MayRelate = v.mayOpen("addBlocked") && u.Document != nil, v.mayOpen("setRelationship")
+	p.FailedAttempts, p.MayUnlock = int(u.Person.Reauthentications), v.mayOpen("unlockCustomer")
 	if u.Periods != nil {
 		p.Kept = capitalise(periodsText(u.Periods))
 	}

@@ -25,7 +25,9 @@ func (v *requestContext) sessionTimeline(s *session.Session, row ui.SessionRow) 
 	case state.IsMonitoring(s.Session):
 		e = ui.TimelineEntry{Status: ui.Status{Text: "Monitoring started", Tone: "info", Icon: "list"}, At: row.At, Detail: "From the bank's file"}
 	case s.Decision == nil:
-		e.Text = "Verification: " + stateText(s.State)
+		e.Text = wording.Kind(s.Kind) + ": " + stateText(state.ShownState(s.Session))
+	case !state.VerifiesPerson(s.Session):
+		e.Status = kindStatus(s.Kind, s.Decision.Outcome)
 	case s.Decision.Outcome == state.Approved:
 		e.Status, e.Detail = ui.Status{Text: "Identity verified and approved automatically", Tone: "good", Icon: "id"}, ""
 	case s.Decision.Outcome == state.Rejected:

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -38,7 +39,8 @@ func (v *requestContext) showProgress() error {
 }
 
 func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progress {
-	p := &ui.Progress{Form: u.form(), ID: s.Id, Status: sessionStatus(s.State), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
+	p := &ui.Progress{Form: u.form(), ID: s.Id, Status: statusOf(s.Session), Waiting: s.State == state.Submitted, Collecting: isCollecting(s),
+		MayCancel: state.IsCancellable(s.Session) && v.mayOpen("cancelSession"),
 		MayUpload: v.mayOpen("retakePictures"), Expires: timeFromNs(s.ExpiresNs), Seen: evidenceRevision(s), Formats: format.Names()}
 	p.Text = map[string]string{
 		state.Submitted: "This usually takes a few seconds. The page reloads by itself, and you may leave it.",
@@ -48,6 +50,7 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progres
 		state.Expired:   "The pictures did not arrive in time. Start a new verification.",
 		state.Failed:    "The verification could not be completed. Start a new one, and tell your administrator if it fails again.",
 	}[s.State]
+	p.Text = cmp.Or(kindOutcome(s), p.Text)
 	if session.IsStaff(v.who) {
 		p.Case = s.Case
 	}

@@ -88,6 +88,8 @@ func routeTable() []route {
 		get("openProgress", "/console/sessions/{session}/progress", rolesOf("getSession"), "", 0, (*requestContext).showProgress),
 		post("retakePictures", "/console/sessions/{session}/progress", rolesOf("putEvidence"), audit.SessionEvidenceAdd, access.Bulk,
 			(*requestContext).retakePictures),
+		post("cancelSession", "/console/sessions/{session}/cancel", rolesOf("cancelSession"), audit.SessionCancel, 0, (*requestContext).cancelSession),
+		post("unlockCustomer", "/console/customers/{subject}/unlock", rolesOf("unlockSubject"), audit.SubjectUnlock, 0, (*requestContext).unlockCustomer),
 		get("openExport", exportPath, rolesOf("exportSubject"), "", 0, (*requestContext).showExport),
 		post("exportSessions", exportPath, rolesOf("exportSubject"), audit.SessionExport, 0, requireStepUp((*requestContext).exportSessions)),
 		get("openSession", "/console/sessions/{session}", rolesOf("getResult"), audit.AccessResult, 0, (*requestContext).showSession),

@@ -63,7 +63,7 @@ func (v *requestContext) findCustomers(p *ui.Search) error {
 	p.Found = &ui.Found{Total: m.Total, Building: m.Building, Indexed: m.Indexed, Unreadable: m.Unreadable}
 	for _, c := range m.Customers {
 		p.Found.Customers = append(p.Found.Customers,
-			ui.CustomerRow{ID: c.Subject, Name: c.Name, Reference: c.Reference, Status: sessionStatus(c.State), Since: timeFromNs(c.CreatedNs)})
+			ui.CustomerRow{ID: c.Subject, Name: c.Name, Reference: c.Reference, Status: kindStatus(c.Kind, c.State), Since: timeFromNs(c.CreatedNs)})
 	}
 	return nil
 }

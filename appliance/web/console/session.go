@@ -27,7 +27,7 @@ func (v *requestContext) showSession() error {
 	if err != nil {
 		return err
 	}
-	p := &ui.Session{ID: s.Id, Status: sessionStatus(s.State), Created: timeFromNs(s.CreatedNs),
+	p := &ui.Session{ID: s.Id, Status: statusOf(s.Session), Kind: kindView(s.Kind), FaceSession: s.FaceSession, Created: timeFromNs(s.CreatedNs),
 		Finished: timeFromNs(s.FinishedNs), Decision: decisionView(s.Decision), Monitoring: state.IsMonitoring(s.Session)}
 	if s.State == state.InReview { // the time is that of its referral
 		p.Finished = time.Time{}

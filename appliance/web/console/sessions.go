@@ -83,7 +83,7 @@ func filterView(in url.Values) ui.SessionFilter {
 
 // parseFilter returns the query for the filters of a list of sessions.
 func parseFilter(in url.Values) (q session.Query, err error) {
-	q = session.Query{State: in.Get("state"), Newest: true}
+	q = session.Query{State: in.Get("state"), Newest: true, NotCancelled: in.Get("state") == state.Expired}
 	if !slices.ContainsFunc(stateOptions(), func(o ui.Option) bool { return o.Value == q.State }) {
 		return q, problem.New(problem.BadValue, "there is no state %.40q", q.State).WithField("state")
 	}
@@ -143,7 +143,7 @@ func (v *requestContext) listSessions(p *ui.Search, in url.Values) error {
 
 func (v *requestContext) sessionRows(rows ...*command.Session) (all []ui.SessionRow) {
 	for _, r := range rows {
-		l := ui.SessionRow{ID: r.Id, Status: sessionStatus(r.State), At: timeFromNs(r.CreatedNs), Monitoring: state.IsMonitoring(r)}
+		l := ui.SessionRow{ID: r.Id, Status: statusOf(r), At: timeFromNs(r.CreatedNs), Monitoring: state.IsMonitoring(r)}
 		for _, code := range r.Reasons {
 			if session.IsStaff(v.who) { // branch users must not see who is suspected of what
 				l.Reasons = append(l.Reasons, wording.WithoutAdvice(v.reasonText(code)))

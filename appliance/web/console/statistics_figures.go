@@ -34,6 +34,7 @@ type metric struct {
 
 // metricSet names the metrics of the pages.
 type metricSet struct {
+	reauthentications, documentChecks metric
 	started, verifications, approved, review, rejected, expired, failed metric
 	approvalRate, reviewRate, rejectionRate, retakeRate                 metric
 	decided, median, slowest, deadlineRate, inTime, late, timeToResult  metric
@@ -58,6 +59,8 @@ func metrics() metricSet {
 		review:        count("Sent to review", amber, 0, func(t totals) uint64 { return t.Review }),
 		rejected:      count("Auto-rejected", red, 0, func(t totals) uint64 { return t.Rejected }),
 		expired:       count("Not submitted", grey, -1, func(t totals) uint64 { return t.Expired }),
+		reauthentications: count("Re-authentications", grey, 0, func(t totals) uint64 { return t.Reauthentications }),
+		documentChecks: count("Document checks", grey, 0, func(t totals) uint64 { return t.DocumentChecks }),
 		failed:        count("Failed", red, -1, func(t totals) uint64 { return t.Failed }),
 		approvalRate:  rate("Automatic approval rate", blue, 1, totals.ApprovalRate),
 		reviewRate:    rate("Review rate", amber, -1, totals.ReviewRate),

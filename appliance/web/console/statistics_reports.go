@@ -59,8 +59,13 @@ func fillVolume(p *ui.Reports, f *figures) error {
 	rates := []metric{m.approvalRate.named("Approved"), m.reviewRate.named("Review"), m.rejectionRate.named("Rejected"), m.retakeRate.named("Retake")}
 	p.Stats = f.stats(m.started, m.verifications, m.expired, m.failed, m.timeToResult)
 	p.Charts = []ui.Chart{f.volumeChart(), f.chart("Rates", noVerifications, rates...)}
-	p.Tables = []ui.Table{f.branchTable(reportsPage, "", append([]metric{m.started, m.verifications}, rates...)...)}
+	counts := []metric{m.started, m.verifications}
+	if f.Current.Reauthentications+f.Current.DocumentChecks > 0 {
+		counts = append(counts, m.reauthentications, m.documentChecks)
+	}
+	p.Tables = []ui.Table{f.branchTable(reportsPage, "", append(counts, rates...)...)}
 	p.Method = "A verification counts when the rules first decide it; approvals and rejections here are theirs. " +
+		"Verifications include re-authentications and document checks. " +
 		"The retake rate is the share of started sessions that were asked for a new picture."
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/state"
@@ -51,13 +52,16 @@ func consentChannels(chosen string) []ui.Option {
 		ui.Option{Value: "phone", Text: "By phone"}, ui.Option{Value: "web", Text: "On the website"}, ui.Option{Value: "app", Text: "In the app"})
 }
 
-func newVerificationPage(u *upload) *ui.NewVerification {
+func newVerificationPage(u *upload, kind string) *ui.NewVerification {
 	p := &ui.NewVerification{Form: u.form(), Formats: format.Names(), Reference: u.value("reference"), ExpectedName: u.value("expected.name"),
 		ExpectedBirth: u.value("expected.birth_date"), Consent: u.value("consent"), Version: u.value("consent.text_version"),
 		Channel: u.value("consent.channel"), Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"),
 		Day: u.value("consent.given_at")}
+	p.Kind, p.Kinds = kindView(kind), selectOption(kind, labelOptions("", wording.Kinds())[1:]...)
 	for _, s := range evidenceSlots() {
-		p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(state.KindIdentity), s.slot)))
+		if state.AcceptsSlot(kind, s.slot) {
+			p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(kind), s.slot)))
+		}
 	}
 	p.Chip = ui.FileField{FormValue: u.file(chipField), Label: "Chip files", Icon: "id", Multiple: true,
 		Hint: "Choose EF.SOD, DG1, DG2 and any other data groups together. Leave out fingerprints and irises (DG3, DG4)."}
@@ -65,7 +69,7 @@ func newVerificationPage(u *upload) *ui.NewVerification {
 }
 
 func (v *requestContext) showNewVerification() error {
-	return v.render(newVerificationTitle, newVerificationPage(&upload{}))
+	return v.render(newVerificationTitle, newVerificationPage(&upload{}, v.chosenKind()))
 }
 
 // startVerification checks the whole form before it creates the session.
@@ -75,7 +79,7 @@ func (v *requestContext) startVerification() error {
 	defer u.release()
 	started, err := v.startFrom(u)
 	if err != nil {
-		return &formError{newVerificationTitle, newVerificationPage(u), err}
+		return &formError{newVerificationTitle, newVerificationPage(u, v.chosenKind()), err}
 	}
 	return v.redirect(progressPath(started))
 }
@@ -84,7 +88,10 @@ func (v *requestContext) startFrom(u *upload) (string, error) {
 	if err := u.err(); err != nil { // the form was not read to its end
 		return "", err
 	}
-	r, files := v.sessionRequest(u), append(v.checkFiles(u, state.RequiredSlots(state.KindIdentity)), v.checkChip(u)...)
+	r, files := v.sessionRequest(u), append(v.checkFiles(u, state.RequiredSlots(v.chosenKind())), v.checkChip(u)...)
+	for _, f := range files {
+		u.blame(f.Slot, session.CheckSlot(v.chosenKind(), f.Slot))
+	}
 	if err := u.err(); err != nil {
 		return "", err
 	}
@@ -103,7 +110,8 @@ func (v *requestContext) sessionRequest(u *upload) session.Request {
 		}
 		return nil
 	}
-	in := api.SessionRequest{Kind: "identity", SubjectRef: optional("reference")}
+	in := api.SessionRequest{Kind: api.SessionKind(v.chosenKind()), SubjectRef: optional("reference")}
+	u.require(in.SubjectRef != nil || in.Kind != api.SessionKindReauthentication, "reference", "Enter the customer’s reference.")
 	if name, birth := optional("expected.name"), optional("expected.birth_date"); name != nil || birth != nil {
 		in.Expected = &api.ExpectedIdentity{Name: name, BirthDate: birth}
 	}

@@ -51,6 +51,12 @@ func parseSessionQuery(in *api.ListSessionsParams) (q session.Query, err error) 
 		}
 		q.State = string(*in.State)
 	}
+	if in.Kind != nil {
+		if !in.Kind.Valid() {
+			return bad("kind", "kind must be identity, reauthentication or document")
+		}
+		q.Kind = string(*in.Kind)
+	}
 	if in.Outcome != nil {
 		if !in.Outcome.Valid() {
 			return bad("outcome", "outcome must be approved, rejected or review")
@@ -91,7 +97,7 @@ func parseSessionQuery(in *api.ListSessionsParams) (q session.Query, err error) 
 // findSessions responds to a filtered listing. Its cursor holds the last session examined and a hash of the
 // query.
 func (s *Server) findSessions(w http.ResponseWriter, r *http.Request, c access.Caller, q session.Query, in *api.ListSessionsParams) error {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %q", c.Tenant, []any{q.Reference, q.State, q.Outcome, q.After, q.Before, q.Metadata, q.Newest}))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s %q", c.Tenant, []any{q.Reference, q.State + q.Kind, q.Outcome, q.After, q.Before, q.Metadata, q.Newest}))
 	mark := "." + hex.EncodeToString(sum[:8])
 	last, err := decodeCursor(in.Cursor)
 	if err != nil {

@@ -356,6 +356,9 @@ type ServerInterface interface {
 	// GetSession State, signals and decision
 	// (GET /v1/sessions/{session})
 	GetSession(w http.ResponseWriter, r *http.Request, session SessionID, params GetSessionParams)
+	// CancelSession Cancel a session that waits for pictures
+	// (POST /v1/sessions/{session}/cancel)
+	CancelSession(w http.ResponseWriter, r *http.Request, session SessionID)
 	// IssueCaptureLink Issue a link with which the customer takes the pictures
 	// (POST /v1/sessions/{session}/capture-link)
 	IssueCaptureLink(w http.ResponseWriter, r *http.Request, session SessionID, params IssueCaptureLinkParams)
@@ -434,6 +437,9 @@ type ServerInterface interface {
 	// GetScreeningHistory A person's screening alerts and judgements
 	// (GET /v1/subjects/{subject}/screening)
 	GetScreeningHistory(w http.ResponseWriter, r *http.Request, subject SubjectID, params GetScreeningHistoryParams)
+	// UnlockSubject Give a customer all attempts at re-authentication back
+	// (POST /v1/subjects/{subject}/unlock)
+	UnlockSubject(w http.ResponseWriter, r *http.Request, subject SubjectID)
 	// GetSupport What only this node can tell the vendor's support
 	// (GET /v1/support)
 	GetSupport(w http.ResponseWriter, r *http.Request)
@@ -4396,6 +4402,19 @@ func (siw *ServerInterfaceWrapper) ListSessions(w http.ResponseWriter, r *http.R
 		return
 	}
 
+	// ------------- Optional query parameter "kind" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "kind", r.URL.Query(), &params.Kind, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "kind"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "kind", Err: err})
+		}
+		return
+	}
+
 	// ------------- Optional query parameter "monitored" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "monitored", r.URL.Query(), &params.Monitored, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
@@ -4593,6 +4612,32 @@ func (siw *ServerInterfaceWrapper) GetSession(w http.ResponseWriter, r *http.Req
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.GetSession(w, r, session, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// CancelSession operation middleware
+func (siw *ServerInterfaceWrapper) CancelSession(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "session" -------------
+	var session SessionID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "session", r.PathValue("session"), &session, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "session", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.CancelSession(w, r, session)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -5815,6 +5860,32 @@ func (siw *ServerInterfaceWrapper) GetScreeningHistory(w http.ResponseWriter, r 
 	handler.ServeHTTP(w, r)
 }
 
+// UnlockSubject operation middleware
+func (siw *ServerInterfaceWrapper) UnlockSubject(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "subject" -------------
+	var subject SubjectID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "subject", r.PathValue("subject"), &subject, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "subject", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.UnlockSubject(w, r, subject)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetSupport operation middleware
 func (siw *ServerInterfaceWrapper) GetSupport(w http.ResponseWriter, r *http.Request) {
 
@@ -6845,6 +6916,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions", wrapper.ListSessions)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions", wrapper.CreateSession)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}", wrapper.GetSession)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/cancel", wrapper.CancelSession)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/capture-link", wrapper.IssueCaptureLink)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/chip", wrapper.GetChip)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/sessions/{session}/chip", wrapper.PutChip)
@@ -6871,6 +6943,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/subjects/{subject}/relationship", wrapper.SetRelationship)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/subjects/{subject}/report", wrapper.GetSubjectReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/subjects/{subject}/screening", wrapper.GetScreeningHistory)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/subjects/{subject}/unlock", wrapper.UnlockSubject)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/support", wrapper.GetSupport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tariff", wrapper.GetTariff)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tariff", wrapper.SetTariff)

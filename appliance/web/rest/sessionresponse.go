@@ -57,7 +57,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		out.Priority = api.SessionPriorityBatch
 	}
 	if said.currentVersion {
-		out.CancelledAt = optionalTime(x.CancelledNs)
+		out.CancelledAt, out.FaceSession = optionalTime(x.CancelledNs), ptrOrNil(x.FaceSession)
 	}
 	if said.version3 {
 		out.State = api.SessionState(state.ShownState(x.Session))

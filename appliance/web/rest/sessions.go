@@ -63,9 +63,13 @@ func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request,
 	bad := func(field, format string, args ...any) (session.Request, error) {
 		return out, problem.New(problem.BadValue, format, args...).WithField(field)
 	}
+	if err := checkKind(in); err != nil {
+		return out, err
+	}
+	if in.Subject != nil {
+		out.Subject = *in.Subject
+	}
 	switch {
-	case !in.Kind.Valid():
-		return bad("kind", "kind must be identity")
 	case in.Priority != nil && !in.Priority.Valid():
 		return bad("priority", "priority must be interactive or batch")
 	case in.Consent == api.Consent{} && in.Capture == nil:
@@ -138,6 +142,7 @@ func (s *Server) ListSessions(w http.ResponseWriter, r *http.Request, params api
 		if err != nil {
 			return err
 		}
+		q.NotCancelled = q.State == state.Expired && usesVersion3(r)
 		if q != (session.Query{}) {
 			return s.findSessions(w, r, c, q, &params)
 		}
@@ -482,6 +487,12 @@ func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 		x, err := s.Sessions.Get(r.Context(), c, id)
 		if err != nil {
 			return err
+		}
+		if UsesCurrentVersion(r) {
+			out.Kind = &x.Kind
+		}
+		if state.IsReauthentication(x.Session) {
+			out.Document = map[string]any{}
 		}
 		if x.Decision != nil {
 			out.NotScreened = ptrOrNil(x.Decision.NotScreened())

@@ -95,6 +95,8 @@ func totalsResponse(t statistics.Totals, restricted bool) api.StatisticsTotals {
 	return api.StatisticsTotals{
 		Started: int64(t.Started), Verifications: int64(t.Verifications), Approved: int64(t.Approved), Review: int64(t.Review), Rejected: int64(t.Rejected),
 		Retaken: int64(t.Retaken), Expired: int64(t.Expired), Failed: int64(t.Failed), Errors: int64(t.Errors),
+		Reauthentications: int64(t.Reauthentications), ReauthenticationsApproved: int64(t.ReauthenticationsApproved),
+		DocumentChecks: int64(t.DocumentChecks), DocumentChecksApproved: int64(t.DocumentChecksApproved), Cancelled: int64(t.Cancelled),
 		ReviewApproved: int64(t.ReviewApproved), ReviewRejected: int64(t.ReviewRejected),
 		DeadlinesMet: int64(t.DeadlinesMet), OtherDecisions: int64(t.OtherDecisions),
 		Suspected: ptrIf(int64(t.Suspected), !restricted), Attacks: ptrIf(int64(t.Attacks), !restricted),

@@ -179,7 +179,11 @@ func (s *Server) storeEvidence(r *http.Request, c access.Caller, id string, repe
 	if err := parts.drain(); err != nil {
 		return wrapFormError(err)
 	}
-	for _, slot := range state.RequiredSlots(state.KindIdentity) {
+	created, err := s.Sessions.Get(r.Context(), c, id)
+	if err != nil {
+		return err
+	}
+	for _, slot := range state.RequiredSlots(created.Kind) {
 		if !parts.seen[slot] {
 			return problem.New(problem.EvidenceMissing, "the part %s is missing", slot).WithField(slot)
 		}

@@ -16,7 +16,7 @@ import (
 // describeSession prints a session as 'verify' prints its result.
 func describeSession(s *api.Session) string {
 	var w strings.Builder
-	fmt.Fprintf(&w, "Session %s: %s\n", s.Id, s.State)
+	fmt.Fprintf(&w, "Session %s: %s\n", s.Id, shownState(s))
 	if cli.ValueOr(s.Test, false) {
 		cli.WriteField(&w, "TEST", "not a real verification")
 	}
@@ -24,6 +24,12 @@ func describeSession(s *api.Session) string {
 	if s.Kind == "monitoring" {
 		describe = describeMonitoringReview
 		cli.WriteField(&w, notVerified, "a monitoring record from a file")
+	}
+	if s.Kind == string(api.SessionKindDocument) {
+		cli.WriteField(&w, notVerified, "only the document is checked")
+	}
+	if s.FaceSession != nil {
+		cli.WriteField(&w, "kind", "re-authentication, against the face of "+*s.FaceSession)
 	}
 	cli.WriteField(&w, "subject", s.Subject)
 	cli.WriteField(&w, "created", cli.FormatTime(s.CreatedAt))

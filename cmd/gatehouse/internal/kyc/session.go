@@ -44,6 +44,8 @@ The consent records what the person agreed to: the version of the text, where th
 consent was given, and when. Your reference for the person is personal data, so it
 is read from a file or stdin.
 
+` + kindManual + `
+
 ` + local.ExpectedManual + `
 
 Example:
@@ -104,6 +106,7 @@ Example:
 				}
 			},
 		},
+		cancelCommand(),
 		{
 			Name: "session verify", Args: "--document FILE [--document-back FILE] --selfie FILE", Online: true, Summary: "run a whole verification in one call",
 			Manual: `
@@ -115,6 +118,8 @@ If a picture must be taken again, nothing is decided: the command says which one
 why, and exits with code 3. Send a new picture with 'session put', then run
 'session submit'. The session keeps the other pictures. If only one side of an ID card
 was sent, upload the other side to the slot document_back.
+
+` + kindManual + `
 
 --chip adds the files of the document's chip. A real chip cannot have answered the nonce
 of a new session, so its recorded response is left out and cloning is not excluded; for
@@ -141,10 +146,7 @@ Example:
 				chipDir := fs.String("chip", "", "`DIR` with EF.SOD and the data groups of the document's chip")
 				wait, until := cli.DefineWait(fs), cli.DefineUntil(fs)
 				return func(ctx context.Context, c *cli.Call, args []string) error {
-					if files.Document == "" || files.Selfie == "" || len(args) > 0 {
-						return fmt.Errorf("%w: requires --document FILE and --selfie FILE", cli.ErrUsage)
-					}
-					if err := cli.CheckWait(*wait); err != nil {
+					if err := cmp.Or(checkFilesOfKind(s.kind, files, *chipDir), cli.CheckArgs(args), cli.CheckWait(*wait)); err != nil {
 						return err
 					}
 					return runSessionVerify(ctx, c, &s, files, *chipDir, *wait, *until)
@@ -157,6 +159,7 @@ Example:
 // sessionFlags holds the flags that describe a new session.
 type sessionFlags struct {
 	reference, text, channel, given, priority string
+	kind, subject string
 	metadata                                  map[string]string
 	expected                                  local.ExpectedFlags
 	key                                       *string
@@ -164,6 +167,8 @@ type sessionFlags struct {
 
 func (s *sessionFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&s.reference, "subject-ref-file", "", "read your reference for the person from this `FILE` (- is stdin)")
+	fs.StringVar(&s.kind, "kind", state.KindIdentity, "`KIND` of session: identity, reauthentication or document")
+	fs.StringVar(&s.subject, "subject", "", "re-authenticate this `SUBJECT`, in place of --subject-ref-file")
 	fs.StringVar(&s.text, "consent-text", "", "`VERSION` of the consent text that the person agreed to")
 	fs.StringVar(&s.channel, "consent-channel", "", "`CHANNEL` of the consent: branch, web, app, phone or paper")
 	fs.StringVar(&s.given, "consent-given-at", "", "`TIME` of the consent, in RFC 3339 (default: now)")
@@ -197,14 +202,23 @@ func (s *sessionFlags) buildRequest(now time.Time) (r api.SessionRequest, err er
 	case s.text == "" || !api.ConsentChannel(s.channel).Valid():
 		return r, fmt.Errorf("%w: requires --consent-text VERSION and --consent-channel (branch, web, app, phone or paper): a verification requires consent",
 			cli.ErrUsage)
+	case !api.SessionKind(s.kind).Valid():
+		return r, kindError(s.kind)
+	case s.kind == state.KindReauthentication && (s.subject == "") == (s.reference == ""):
+		return r, fmt.Errorf("%w: --kind reauthentication requires either --subject-ref-file or --subject", cli.ErrUsage)
+	case s.kind != state.KindReauthentication && s.subject != "":
+		return r, fmt.Errorf("%w: --subject requires --kind reauthentication", cli.ErrUsage)
 	case s.priority != "" && !api.SessionPriority(s.priority).Valid():
 		return r, fmt.Errorf("%w: --priority must be interactive or batch, not %q", cli.ErrUsage, s.priority)
 	}
-	r = api.SessionRequest{Kind: api.SessionKind("identity"),
+	r = api.SessionRequest{Kind: api.SessionKind(s.kind),
 		Consent: api.Consent{TextVersion: s.text, GivenAt: given.UTC(), Channel: api.ConsentChannel(s.channel)}}
 	if s.priority != "" {
 		p := api.SessionPriority(s.priority)
 		r.Priority = &p
+	}
+	if s.subject != "" {
+		r.Subject = &s.subject
 	}
 	if s.metadata != nil {
 		own := api.Metadata(s.metadata)

@@ -141,13 +141,16 @@ Example:
 // sessionFilterFlags holds the filters of 'session list'.
 type sessionFilterFlags struct {
 	reference, state, outcome, metadata, order string
+	kind string
 	after, before                              *cli.OptionalTime
 	monitored                                  bool
 }
 
 func (s *sessionFilterFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&s.reference, "subject-ref-file", "", "sessions of the person whose reference is in this `FILE` (- is stdin)")
-	fs.StringVar(&s.state, "state", "", "sessions in this `STATE`: created, collecting, submitted, approved, rejected, review, failed, expired or erased")
+	fs.StringVar(&s.state, "state", "", "sessions in this `STATE`: created, collecting, submitted, approved, rejected, review, failed, expired,"+
+		" cancelled or erased")
+	fs.StringVar(&s.kind, "kind", "", "sessions of this `KIND`: identity, reauthentication or document")
 	fs.BoolVar(&s.monitored, "monitored", false, "customers from a file, whose states are monitored, review, rejected and unmonitored")
 	fs.StringVar(&s.outcome, "outcome", "", "sessions that were decided with this `OUTCOME`: approved, rejected or review")
 	fs.Var(cli.TimeFlag{To: &s.after}, "created-after", "sessions created at or after this `TIME`")
@@ -162,10 +165,12 @@ func (s *sessionFilterFlags) query() (q client.SessionQuery, err error) {
 		return q, fmt.Errorf("%w: --order must be oldest or newest, not %q", cli.ErrUsage, s.order)
 	case s.state != "" && !api.SessionFilter(s.state).Valid():
 		return q, fmt.Errorf("%w: --state: there is no state %q", cli.ErrUsage, s.state)
+	case s.kind != "" && !api.SessionKind(s.kind).Valid():
+		return q, kindError(s.kind)
 	case s.outcome != "" && !api.DecisionOutcome(s.outcome).Valid():
 		return q, fmt.Errorf("%w: --outcome must be approved, rejected or review, not %q", cli.ErrUsage, s.outcome)
 	}
-	q = client.SessionQuery{State: s.state, Outcome: s.outcome, Newest: s.order == "newest", Monitored: s.monitored}
+	q = client.SessionQuery{State: s.state, Kind: s.kind, Outcome: s.outcome, Newest: s.order == "newest", Monitored: s.monitored}
 	if s.after != nil {
 		q.CreatedAfter = *s.after.Time()
 	}
@@ -197,7 +202,11 @@ func parseMetadataPair(text string) (key, value string, err error) {
 func describeSessions(all *api.Sessions) string {
 	var w strings.Builder
 	for _, s := range all.Sessions {
-		fmt.Fprintf(&w, "%s  %-10s  %s  %s\n", s.Id, s.State, cli.FormatTime(s.CreatedAt), s.Subject)
+		fmt.Fprintf(&w, "%s  %-10s  %s  %s", s.Id, shownState(&s), cli.FormatTime(s.CreatedAt), s.Subject)
+		if s.Kind == string(api.SessionKindReauthentication) || s.Kind == string(api.SessionKindDocument) {
+			w.WriteString("  " + s.Kind)
+		}
+		w.WriteString("\n")
 	}
 	if all.Next != nil {
 		fmt.Fprintf(&w, "more: gatehouse session list --cursor %s, with the same filters\n", cli.OneLine(*all.Next))

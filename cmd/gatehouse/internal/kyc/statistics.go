@@ -117,6 +117,7 @@ func periodLines(p api.StatisticsPeriod) [][2]string {
 	}
 	return [][2]string{
 		{"Sessions started", fmt.Sprint(t.Started)}, {"Verifications", fmt.Sprint(t.Verifications)},
+		{"Of them re-authentications", fmt.Sprint(t.Reauthentications)}, {"Of them document checks", fmt.Sprint(t.DocumentChecks)},
 		{"Approved automatically", formatRate(t.ApprovalRate)}, {"Sent to review", formatRate(t.ReviewRate)},
 		{"Rejected automatically", formatRate(t.RejectionRate)}, {"Retake rate", formatRate(t.RetakeRate)}, {"Error rate", formatRate(t.ErrorRate)},
 		{"Time to decide, median", formatQuantile(t.DecideMedianSeconds)}, {"Time to decide, p90", formatQuantile(t.DecideP90Seconds)},

@@ -66,6 +66,7 @@ Example:
 				}
 			},
 		},
+		unlockCommand(),
 		{
 			Name: "subject relationship", Args: "SUBJECT active|ended", Online: true, Summary: "record whether a person is your customer",
 			Manual: `

@@ -1,0 +1,50 @@
+package session
+
+import (
+	"context"
+	"errors"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Cancel ends a session that is not submitted, and returns it. It changes nothing if the session has expired or was
+// cancelled already.
+func (s *Service) Cancel(ctx context.Context, c access.Caller, session string) (*Session, error) {
+	x, err := s.Get(ctx, c, session)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.requireKinds("a session cannot be cancelled", "let it expire"); err != nil {
+		return nil, err
+	}
+	e := proposal.Event(c, audit.SessionCancel, "session", x.Id)
+	e.Subject = x.Subject
+	_, err = s.store.Propose(ctx, c, command.Type_CANCEL_SESSION, &command.CancelSession{Session: x.Id}, nil, e)
+	if errors.Is(err, problem.New(problem.SessionClosed, "")) {
+		if row, unread := s.store.Session(c.Tenant, session); unread == nil {
+			return nil, cancelError(row)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	s.jobs.NotifyChanged(x.Id)
+	return s.Get(ctx, c, session)
+}
+
+// cancelError explains why a session cannot be cancelled. It tells no more than the session's state does.
+func cancelError(row *command.Session) error {
+	switch {
+	case row.State == state.InReview || state.AwaitsRetake(row):
+		return problem.New(problem.SessionClosed, "the session has a case, which only a reviewer can close").
+			WithAdvice("if the customer has withdrawn, ask a reviewer to reject the case as withdrawn")
+	case row.State == state.Submitted:
+		return problem.New(problem.SessionClosed, "the session is submitted, and its checks cannot be stopped").WithAdvice("wait for its result")
+	}
+	return problem.New(problem.SessionClosed, "the session is already %s", row.State).WithAdvice("only a session that waits for pictures can be cancelled")
+}

@@ -1,0 +1,107 @@
+package session
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// requireKinds refuses what nodes of release 0.3.0 do not know. what and instead are parts of the message.
+func (s *Service) requireKinds(what, instead string) error {
+	return s.store.State.View(func(v *state.View) error {
+		if v.SupportsKinds() {
+			return nil
+		}
+		return problem.New(problem.ClusterState, "%s before the cluster's upgrade is finalised", what).
+			WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or " + instead)
+	})
+}
+
+// checkKind refuses a new session that its kind does not allow, so that nobody takes pictures in vain. known holds the
+// subjects that the request names.
+func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) error {
+	if state.NeedsDocument(r.Kind) && state.NeedsSelfie(r.Kind) {
+		return nil
+	}
+	if err := s.requireKinds("a session cannot be of the kind "+r.Kind, "use the kind identity"); err != nil || r.Kind != state.KindReauthentication {
+		return err
+	}
+	if len(known) == 0 {
+		return problem.New(problem.NoFaceOnFile, "no customer has this reference; they were never verified here, or were erased").WithField("subject_ref")
+	}
+	if err := s.checkFaceOnFile(tenant, known[0].Id); err != nil {
+		return err
+	}
+	limit, err := s.maxReauthentications(tenant)
+	if err != nil {
+		return err
+	}
+	return s.store.State.View(func(v *state.View) error {
+		used, err := v.Reauthentications(tenant, known[0].Id)
+		if err == nil && used >= limit {
+			return proposal.Refusal(state.TooManyAttempts)
+		}
+		return err
+	})
+}
+
+// checkFaceOnFile refuses a customer who has no approved face, or none that a model in use can compare.
+func (s *Service) checkFaceOnFile(tenant, subject string) error {
+	set, err := s.models.Current()
+	if err != nil {
+		return err
+	}
+	return s.store.State.View(func(v *state.View) error {
+		from, err := v.FaceSession(tenant, subject)
+		if errors.Is(err, state.ErrNotFound) {
+			return proposal.Refusal(state.NoFaceOnFile)
+		}
+		if err != nil {
+			return err
+		}
+		t, err := v.Template(tenant, from.Id)
+		if err != nil || state.SealedTemplate(t, set.Active.Model()) != nil || set.Other != nil && state.SealedTemplate(t, set.Other.Model()) != nil {
+			return err
+		}
+		return problem.New(problem.NoFaceOnFile, "the customer's face was stored by a retired model, and no selfie was kept to compute it again")
+	})
+}
+
+// maxReauthentications returns how many re-authentications of one customer may fail in a row.
+func (s *Service) maxReauthentications(tenant string) (uint32, error) {
+	p, err := s.policies.Active(tenant)
+	if err != nil {
+		return 0, err
+	}
+	return uint32(cmp.Or(p.Settings.Reauthentication.MaxAttempts, state.DefaultMaxReauthentications)), nil
+}
+
+// Unlock gives a customer all attempts at re-authentication back.
+func (s *Service) Unlock(ctx context.Context, c access.Caller, subject string) error {
+	if err := s.requireKinds("a customer cannot be unlocked", "leave it: nobody is locked until then"); err != nil {
+		return err
+	}
+	e := proposal.Event(c, audit.SubjectUnlock, "subject", subject)
+	e.Subject = subject
+	if _, _, err := s.store.Subject(c.Tenant, subject); err != nil { // the log must not get an unchecked id
+		return err
+	}
+	_, err := s.store.Propose(ctx, c, command.Type_UNLOCK_SUBJECT, &command.UnlockSubject{Subject: subject}, nil, e)
+	return err
+}
+
+// CheckSlot refuses evidence that a kind of session has no use for.
+func CheckSlot(kind, slot string) error {
+	if state.AcceptsSlot(kind, slot) {
+		return nil
+	}
+	return problem.New(problem.BadValue, "a session of the kind %s takes no %s", kind, slot).WithField(slot).
+		WithAdvice("leave it out, or use the kind identity")
+}

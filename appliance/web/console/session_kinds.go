@@ -1,0 +1,101 @@
+package console
+
+import (
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/wording"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+// kindView describes a kind of session that does not verify a person, and is empty for any other.
+func kindView(kind string) ui.SessionKind {
+	if wording.KindCaveat(kind) == "" {
+		return ui.SessionKind{}
+	}
+	return ui.SessionKind{Name: wording.Kind(kind), Caveat: wording.KindCaveat(kind), NoDocument: !state.NeedsDocument(kind)}
+}
+
+// kindStatus returns the badge of a state. It names the kind of a session that does not verify a person, so that nobody
+// takes its approval for more than it is.
+func kindStatus(kind, at string) ui.Status {
+	status := sessionStatus(at)
+	if name := kindView(kind).Name; name != "" {
+		status.Text = name + ": " + stateText(at)
+	}
+	return status
+}
+
+func statusOf(s *command.Session) ui.Status { return kindStatus(s.Kind, state.ShownState(s)) }
+
+// chosenKind returns the kind that the form for a new session is for.
+func (v *requestContext) chosenKind() string {
+	kind := v.r.URL.Query().Get("kind")
+	if slices.ContainsFunc(wording.Kinds(), func(l wording.Label) bool { return l.Code == kind }) {
+		return kind
+	}
+	return state.KindIdentity
+}
+
+// kindOutcome says what the end of a session means, or returns "" if its kind makes no difference.
+func kindOutcome(s *session.Session) string {
+	switch {
+	case state.ShownState(s.Session) == state.Cancelled:
+		return "The session was cancelled. Its pictures are deleted after a day."
+	case s.State == state.Failed && s.Failure == string(state.NoFaceOnFile):
+		return "The customer has no approved face on file any more. Start a full verification."
+	}
+	return map[[2]string]string{
+		{state.KindReauthentication, state.Approved}: "The person is the customer on file.",
+		{state.KindReauthentication, state.Rejected}: "The person was not recognised as the customer on file.",
+		{state.KindDocument, state.Approved}:         "The document has passed its checks. Nothing shows who presented it.",
+		{state.KindDocument, state.Rejected}:         "The document was not accepted.",
+	}[[2]string{s.Kind, s.State}]
+}
+
+// addFaceOnFile shows the selfie of a re-authentication beside the face that it was compared with.
+func (v *requestContext) addFaceOnFile(p *ui.Case, applicant *facesOf) error {
+	if !state.IsReauthentication(applicant.Session.Session) {
+		return nil
+	}
+	from, err := v.Sessions.Get(v.ctx(), v.who, applicant.FaceSession)
+	if err != nil && !errors.Is(err, problem.New(problem.NotFound, "")) {
+		return err
+	}
+	if err != nil || !hasEvidence(from.Session, state.SlotSelfie) && !hasEvidence(from.Session, state.SlotFront) {
+		p.Gone = append(p.Gone, "No picture of the customer is kept any more, so the selfie was compared only with the stored template.")
+		return nil
+	}
+	onFile := &facesOf{Session: from, purpose: applicant.purpose, role: "On file", who: applicant.who, link: "/console/sessions/" + from.Id}
+	selfie, hasSelfie := applicant.face(faceView)
+	selfie.Role, selfie.Name = "Now", "Applicant"
+	add := func(name, view string, scale *ui.Scale) {
+		if known, kept := onFile.face(view); kept && hasSelfie {
+			p.Pairs = append(p.Pairs, ui.FacePair{Name: name, Faces: []ui.Face{known, selfie}, Scale: scale})
+		}
+	}
+	add("Selfie on file", faceView, applicant.matchScale())
+	add("Portrait on file", portraitView, nil)
+	p.Pairs = p.Pairs[:min(len(p.Pairs), maxPairs)]
+	return nil
+}
+
+func (v *requestContext) cancelSession() error {
+	s, err := v.Sessions.Cancel(v.ctx(), v.who, v.r.PathValue("session"))
+	if err != nil {
+		return err
+	}
+	return v.redirect(progressPath(s.Id))
+}
+
+func (v *requestContext) unlockCustomer() error {
+	of := v.r.PathValue("subject")
+	if err := v.Sessions.Unlock(v.ctx(), v.who, of); err != nil {
+		return err
+	}
+	return v.redirect("/console/customers/"+of, "purpose", "support", "done", "unlocked")
+}

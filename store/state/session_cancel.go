@@ -1,0 +1,49 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/command"
+)
+
+// Cancelled is how an expired session is shown if it was cancelled. It is never stored as a state, so that all
+// that applies to an expired session applies to a cancelled one.
+const Cancelled = "cancelled"
+
+// ShownState returns the state of a session for those who know Cancelled.
+func ShownState(s *command.Session) string {
+	if s.State == Expired && s.CancelledNs != 0 {
+		return Cancelled
+	}
+	return s.State
+}
+
+// IsCancellable reports whether a session can be cancelled. Cancelling does only what waiting for the expiry would do,
+// so it can neither stop a verification that may find something nor end a case.
+func IsCancellable(s *command.Session) bool { return isCollecting(s) && !AwaitsRetake(s) }
+
+// cancelSession lets a session expire now. It does nothing if the session has expired or was cancelled already.
+func (a *applier) cancelSession(p *command.CancelSession) error {
+	s, err := load[command.Session](a, sessions, key(a.Tenant, p.Session))
+	if errors.Is(err, ErrNotFound) {
+		return refuse(NoSession)
+	}
+	if err != nil {
+		return err
+	}
+	switch a.answer.Id = s.Id; {
+	case s.State == Expired:
+		a.Events = nil
+		return nil
+	case s.State == Erased:
+		return refuse(SubjectErased)
+	case !IsCancellable(s):
+		return refuse(SessionClosed)
+	}
+	a.del(deadlines, deadlineKey(s.ExpiresNs, deadlineExpire, s))
+	s.State, s.FinishedNs, s.CancelledNs = Expired, a.ProposedAtNs, a.ProposedAtNs
+	a.put(deadlines, purgeDeadlineKey(s), nil)
+	a.count(s, Tally{CountExpired, "", 1}, Tally{CountCancelled, "", 1})
+	a.answer.Sessions = append(a.answer.Sessions, s.Id)
+	return a.saveAndNotify(s)
+}
