@@ -52,7 +52,7 @@ type Case struct {
 	Note                  string
 	Seen                  string // the case's version when it was shown
 
-	Kind SessionKind
+	Kind           SessionKind
 	Monitoring     bool   // the customer is from a file, and was not verified
 	Origin         string // set if ongoing monitoring has found an alert
 	Screening      ScreeningHistory

@@ -90,8 +90,8 @@ type Customer struct {
 	Certificate *ErasureStatus
 
 	MayErase, MayExport, MayHold, MayUnmonitor, MayAudit bool
-	FailedAttempts int // re-authentications in a row that were not approved
-	MayUnlock bool
+	FailedAttempts                                       int // re-authentications in a row that were not approved
+	MayUnlock                                            bool
 }
 
 func (*Customer) template() string { return "customer" }

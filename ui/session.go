@@ -24,10 +24,10 @@ type Session struct {
 	MayBlock  bool
 	Erased    bool
 
-	Kind SessionKind
+	Kind        SessionKind
 	FaceSession string // of a re-authentication
-	Monitoring bool // it is a monitoring record
-	Screening  ScreeningHistory
+	Monitoring  bool   // it is a monitoring record
+	Screening   ScreeningHistory
 }
 
 func (*Session) template() string { return "session" }

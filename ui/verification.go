@@ -17,8 +17,8 @@ type FileField struct {
 // NewVerification is the form with which staff upload a customer's pictures.
 type NewVerification struct {
 	Form
-	Kind SessionKind
-	Kinds []Option
+	Kind                                   SessionKind
+	Kinds                                  []Option
 	Reference, ExpectedName, ExpectedBirth FormValue
 	Consent, Version, Channel, When, Day   FormValue
 	Channels                               []Option
@@ -32,18 +32,18 @@ func (*NewVerification) template() string { return "verification" }
 // Progress is the page of an uploaded verification: it waits, asks for pictures, or has the result.
 type Progress struct {
 	Form
-	ID                  string
-	Status              Status
-	Text                string // what the status means, and what to do
-	Waiting, Collecting bool
-	Reasons             []Reason
-	NotScreened         string
-	Case                string // empty unless there is one that the user may open
+	ID                   string
+	Status               Status
+	Text                 string // what the status means, and what to do
+	Waiting, Collecting  bool
+	Reasons              []Reason
+	NotScreened          string
+	Case                 string // empty unless there is one that the user may open
 	MayUpload, MayCancel bool
-	Files               []FileField // those that the session waits for
-	Formats             string
-	Expires             time.Time
-	Seen                string // the revision of the evidence that the form was made for
+	Files                []FileField // those that the session waits for
+	Formats              string
+	Expires              time.Time
+	Seen                 string // the revision of the evidence that the form was made for
 }
 
 func (*Progress) template() string { return "progress" }

@@ -3883,6 +3883,9 @@ type SessionRequest struct {
 	// Priority Interactive sessions are processed first
 	Priority *SessionPriority `json:"priority,omitempty"`
 
+	// Subject Only for `reauthentication`, in place of `subject_ref`: the `subject` of an earlier session
+	Subject *string `json:"subject,omitempty"`
+
 	// SubjectRef Your reference for the person; stored encrypted, and looked up by a keyed hash, in Unicode's composed form and without outer white space. Without it, a returning customer is recognised only if both the face and the document are the same
 	SubjectRef *string `json:"subject_ref,omitempty"`
 }

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -129,4 +130,17 @@ func drawOutcome(t testing.TB, name string) []byte {
 		t.Fatal(err)
 	}
 	return b.Bytes()
+}
+
+// RequestOfKind is like Request, for any kind of session.
+func RequestOfKind(kind, reference string) string {
+	return strings.Replace(Request(reference), `"identity"`, `"`+kind+`"`, 1)
+}
+
+// VerifyKind runs a re-authentication or a document check in one call, with its only picture.
+func (c *Client) VerifyKind(t testing.TB, kind, reference string, picture []byte) *Response {
+	t.Helper()
+	slot := map[string]string{"reauthentication": "selfie", "document": "document_front"}[kind]
+	return c.Do(t, "POST", "/v1/verifications?"+longestWait,
+		Form(t, Part{"session", "application/json", []byte(RequestOfKind(kind, reference))}, Part{slot, "image/jpeg", picture}))
 }

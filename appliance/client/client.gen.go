@@ -361,6 +361,16 @@ func (c *Client) RecordConsent(ctx context.Context, key, session string, body ap
 	return doJSON[api.Session](ctx, c, r)
 }
 
+// CancelSession calls POST /v1/sessions/{session}/cancel: Cancel a session that waits for pictures.
+func (c *Client) CancelSession(ctx context.Context, session string) (*api.Session, error) {
+	return doJSON[api.Session](ctx, c, request{method: http.MethodPost, path: []string{"v1", "sessions", session, "cancel"}})
+}
+
+// UnlockSubject calls POST /v1/subjects/{subject}/unlock: Give a customer all attempts at re-authentication back.
+func (c *Client) UnlockSubject(ctx context.Context, subject string) (*api.Unlocked, error) {
+	return doJSON[api.Unlocked](ctx, c, request{method: http.MethodPost, path: []string{"v1", "subjects", subject, "unlock"}})
+}
+
 // SetRelationship calls PUT /v1/subjects/{subject}/relationship: Say whether a person is your customer.
 func (c *Client) SetRelationship(ctx context.Context, subject string, body api.RelationshipRequest) (*api.Relationship, error) {
 	r, err := request{method: http.MethodPut, path: []string{"v1", "subjects", subject, "relationship"}}.withJSON(body)

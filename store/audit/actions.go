@@ -398,8 +398,8 @@ var actionDescriptions = []actionDescription{
 	{action: SubjectEraseRestrict, text: "a person's data was made unreadable"},
 	{action: SubjectExport, text: "a person's data was exported", category: CategoryAccess},
 	// the relationship determines the retention period
-	{action: SubjectUnlock, text: "a customer was allowed to try re-authentication again", since: 5, category: CategoryReview},
 	{action: SubjectRelationship, text: "the bank said whether a person is its customer", since: 4, category: CategoryDeletion},
+	{action: SubjectUnlock, text: "a customer was allowed to try re-authentication again", since: 5, category: CategoryReview},
 	{action: TemplateDelete, text: "a face template was deleted", category: CategoryDeletion},
 	{action: TemplateEnrol, text: "a face template was enrolled"},
 	{action: TemplateRecompute, text: "stored selfies were read to compute their templates for another model pack", since: 5},

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/store/audit"
+	"gatehouse/store/command"
 )
 
 // OpenSoonOver is OpenLazy with another size of what is large.

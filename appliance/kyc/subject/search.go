@@ -27,7 +27,7 @@ type Match struct {
 	records.Label
 	// State and Kind are those of the newest session that is no re-authentication, or empty if there is none.
 	State, Kind string
-	CreatedNs int64
+	CreatedNs   int64
 }
 
 // Search finds customers by name, date of birth, document number, reference, metadata or ID. It records the access in

@@ -146,7 +146,7 @@ func flashMessage(what string) string {
 		"relationship": "The relationship was recorded.", "backup-run": "A backup was requested.", "backup-enabled": "The backup is enabled.",
 		"backup-unchecked": "The backup is enabled, but some nodes could not be asked whether they can write to it. Open this page on each node.",
 		"backup-disabled":  "The backup was stopped. What it holds can still be restored.", "backup-secret": "The recovery secret was changed.",
-		"unlocked": "The customer has all attempts at re-authentication again.",
+		"unlocked":    "The customer has all attempts at re-authentication again.",
 		"unmonitored": "The customer is no longer monitored.",
 		"tariff":      "The tariff was saved.",
 		"rebuild":     "The gallery is being rebuilt.", "unsealed": "The secret was accepted.",

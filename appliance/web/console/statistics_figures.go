@@ -34,7 +34,7 @@ type metric struct {
 
 // metricSet names the metrics of the pages.
 type metricSet struct {
-	reauthentications, documentChecks metric
+	reauthentications, documentChecks                                   metric
 	started, verifications, approved, review, rejected, expired, failed metric
 	approvalRate, reviewRate, rejectionRate, retakeRate                 metric
 	decided, median, slowest, deadlineRate, inTime, late, timeToResult  metric
@@ -53,29 +53,29 @@ func metrics() metricSet {
 		return metric{name, ui.Seconds, colour, -1, func(t totals) float64 { d, n := of(t); return orMissing(d.Seconds(), n > 0) }}
 	}
 	return metricSet{
-		started:       count("Sessions started", grey, 0, func(t totals) uint64 { return t.Started }),
-		verifications: count("Verifications", blue, 0, func(t totals) uint64 { return t.Verifications }),
-		approved:      count("Auto-approved", blue, 0, func(t totals) uint64 { return t.Approved }),
-		review:        count("Sent to review", amber, 0, func(t totals) uint64 { return t.Review }),
-		rejected:      count("Auto-rejected", red, 0, func(t totals) uint64 { return t.Rejected }),
-		expired:       count("Not submitted", grey, -1, func(t totals) uint64 { return t.Expired }),
+		started:           count("Sessions started", grey, 0, func(t totals) uint64 { return t.Started }),
+		verifications:     count("Verifications", blue, 0, func(t totals) uint64 { return t.Verifications }),
+		approved:          count("Auto-approved", blue, 0, func(t totals) uint64 { return t.Approved }),
+		review:            count("Sent to review", amber, 0, func(t totals) uint64 { return t.Review }),
+		rejected:          count("Auto-rejected", red, 0, func(t totals) uint64 { return t.Rejected }),
+		expired:           count("Not submitted", grey, -1, func(t totals) uint64 { return t.Expired }),
 		reauthentications: count("Re-authentications", grey, 0, func(t totals) uint64 { return t.Reauthentications }),
-		documentChecks: count("Document checks", grey, 0, func(t totals) uint64 { return t.DocumentChecks }),
-		failed:        count("Failed", red, -1, func(t totals) uint64 { return t.Failed }),
-		approvalRate:  rate("Automatic approval rate", blue, 1, totals.ApprovalRate),
-		reviewRate:    rate("Review rate", amber, -1, totals.ReviewRate),
-		rejectionRate: rate("Rejection rate", red, 0, totals.RejectionRate),
-		retakeRate:    rate("Retake rate", grey, -1, totals.RetakeRate),
-		decided:       count("Cases decided", blue, 0, totals.Decided),
-		median:        duration("Median time to decide", blue, func(t totals) (time.Duration, uint64) { return t.TimeToDecide.Median, t.Decided() }),
-		slowest:       duration("90% decided within", grey, func(t totals) (time.Duration, uint64) { return t.TimeToDecide.P90, t.Decided() }),
-		timeToResult:  duration("Median time to result", blue, func(t totals) (time.Duration, uint64) { return t.TimeToResult.Median, t.Verifications }),
-		deadlineRate:  rate("Deadlines met", blue, 1, totals.DeadlineRate),
-		inTime:        count("In time", blue, 0, func(t totals) uint64 { return t.DeadlinesMet }),
-		late:          count("Late", red, -1, func(t totals) uint64 { return t.Decided() - t.DeadlinesMet }),
-		suspected:     count("With a fraud signal", red, -1, func(t totals) uint64 { return t.Suspected }),
-		attacks:       count("Presentation attacks", red, -1, func(t totals) uint64 { return t.Attacks }),
-		attackRate:    rate("Attack rate", red, -1, totals.AttackRate),
+		documentChecks:    count("Document checks", grey, 0, func(t totals) uint64 { return t.DocumentChecks }),
+		failed:            count("Failed", red, -1, func(t totals) uint64 { return t.Failed }),
+		approvalRate:      rate("Automatic approval rate", blue, 1, totals.ApprovalRate),
+		reviewRate:        rate("Review rate", amber, -1, totals.ReviewRate),
+		rejectionRate:     rate("Rejection rate", red, 0, totals.RejectionRate),
+		retakeRate:        rate("Retake rate", grey, -1, totals.RetakeRate),
+		decided:           count("Cases decided", blue, 0, totals.Decided),
+		median:            duration("Median time to decide", blue, func(t totals) (time.Duration, uint64) { return t.TimeToDecide.Median, t.Decided() }),
+		slowest:           duration("90% decided within", grey, func(t totals) (time.Duration, uint64) { return t.TimeToDecide.P90, t.Decided() }),
+		timeToResult:      duration("Median time to result", blue, func(t totals) (time.Duration, uint64) { return t.TimeToResult.Median, t.Verifications }),
+		deadlineRate:      rate("Deadlines met", blue, 1, totals.DeadlineRate),
+		inTime:            count("In time", blue, 0, func(t totals) uint64 { return t.DeadlinesMet }),
+		late:              count("Late", red, -1, func(t totals) uint64 { return t.Decided() - t.DeadlinesMet }),
+		suspected:         count("With a fraud signal", red, -1, func(t totals) uint64 { return t.Suspected }),
+		attacks:           count("Presentation attacks", red, -1, func(t totals) uint64 { return t.Attacks }),
+		attackRate:        rate("Attack rate", red, -1, totals.AttackRate),
 	}
 }
 

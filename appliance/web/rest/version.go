@@ -3,6 +3,7 @@ package rest
 import (
 	"errors"
 	"net/http"
+	"slices"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"

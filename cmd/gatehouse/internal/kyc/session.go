@@ -159,7 +159,7 @@ Example:
 // sessionFlags holds the flags that describe a new session.
 type sessionFlags struct {
 	reference, text, channel, given, priority string
-	kind, subject string
+	kind, subject                             string
 	metadata                                  map[string]string
 	expected                                  local.ExpectedFlags
 	key                                       *string

@@ -141,7 +141,7 @@ Example:
 // sessionFilterFlags holds the filters of 'session list'.
 type sessionFilterFlags struct {
 	reference, state, outcome, metadata, order string
-	kind string
+	kind                                       string
 	after, before                              *cli.OptionalTime
 	monitored                                  bool
 }
