@@ -100,7 +100,7 @@ func hold(t *testing.T, options ...appliancetest.Option) *held {
 		}
 	}
 	h.have["filled"], h.have["begun"] = h.all.FilledOf(t, "customer 1"), h.all.Create(t)
-	h.have["chipped"] = h.all.Create(t)
+	h.have["chipped"], h.have["abandoned"] = h.all.Create(t), h.all.Create(t)
 	h.all.PutChip(t, h.have["chipped"], appliancetest.Chip(t)).Want(t, 200)
 	h.have["client"] = n.Home.NewKey(t, access.Monitor).ID
 	h.have["entry"] = h.all.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},

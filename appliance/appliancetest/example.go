@@ -28,6 +28,9 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 	if r.Operation == "removeSlot" {
 		path = strings.Replace(path, "{slot}", have["seal"], 1)
 	}
+	if r.Operation == "cancelSession" && have["abandoned"] != "" {
+		path = strings.Replace(path, "{session}", have["abandoned"], 1)
+	}
 	if r.Operation == "endMonitoring" && have["monitored"] != "" {
 		path = strings.Replace(path, "{subject}", have["monitored"], 1)
 	}

@@ -113,8 +113,6 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Session.face_session":         5,
 	"Submit.max_reauthentications": 5,
 	"Subject.reauthentications":    5,
-	"Notice.kind":                  5,
-	"Notice.cancelled":             5,
 	"Session.cancelled_ns":         5,
 	"Session.ticket":               5,
 	"Session.expected":             5,

@@ -41,7 +41,7 @@ func TestKindsApproveNothingDoubtful(t *testing.T) {
 
 func TestAbsentFaceExcusesNoBlur(t *testing.T) {
 	d := decided(t, standard(t).ForKind(state.KindDocument), ofKind(state.KindDocument, ruleset.DocumentSharp))
-	if got := reasons(d); got != "review document.blurred" {
+	if got := reasons(d); got != "retake document.blurred" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -49,16 +49,17 @@ func TestAbsentFaceExcusesNoBlur(t *testing.T) {
 func TestOwnRulesAboutTheAbsentPart(t *testing.T) {
 	for _, c := range []struct {
 		kind, when string
-		want       ruleset.Outcome
+		matches    bool
 	}{
-		{state.KindReauthentication, `age < 21 || nationality == "AUT"`, ruleset.Accepted},
-		{state.KindReauthentication, `!passed("document.chip") || !passed("selfie.face")`, ruleset.Accepted},
-		{state.KindReauthentication, `!passed("connector.credit") || !passed("selfie.face")`, ruleset.Accepted},
-		{state.KindReauthentication, `age < 21 || value("face.match") > 0.0`, ruleset.Review},
-		{state.KindDocument, `value("face.match") < 0.6 || failed("document.print")`, ruleset.Accepted},
-		{state.KindDocument, `age < 21`, ruleset.Review}, // the age was not read
+		{state.KindReauthentication, `age < 21 || nationality == "AUT"`, false},
+		{state.KindReauthentication, `!passed("document.chip") || !passed("selfie.face")`, false},
+		{state.KindReauthentication, `!passed("connector.credit") || !passed("selfie.face")`, false},
+		{state.KindReauthentication, `age < 21 || value("face.match") > 0.0`, true},
+		{state.KindDocument, `value("face.match") < 0.6 || failed("document.print")`, false},
+		{state.KindDocument, `age < 21`, true}, // the age was not read
 	} {
-		if d := decided(t, compiled(t, document(c.when)).ForKind(c.kind), ofKind(c.kind)); d.Outcome != c.want {
+		d := decided(t, compiled(t, document(c.when)).ForKind(c.kind), ofKind(c.kind))
+		if slices.ContainsFunc(d.Reasons, func(r ruleset.Reason) bool { return r.Rule == "r1" }) != c.matches {
 			t.Errorf("%s, %s: %s for %s", c.kind, c.when, d.Outcome, reasons(d))
 		}
 	}

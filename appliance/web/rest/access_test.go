@@ -246,6 +246,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			have["witness"], have["checkpoint"] = w.Vkey(), all.Cosigned(t, w, "tenant")
 		case "claimNextCase":
 			doubtful(t, n.Home, 1)
+		case "cancelSession":
+			have["abandoned"] = all.Create(t)
 		case "endMonitoring":
 			have["monitored"] = all.Monitored(t)
 		case "setHold":

@@ -18,7 +18,7 @@ func UsesCurrentVersion(r *http.Request) bool { return len(r.Header.Values(versi
 
 // usesVersion3 reports whether the client knows the values that version 3 has added.
 func usesVersion3(r *http.Request) bool {
-	return r.Header.Get(versionHeader) == string(api.ApiVersionN3)
+	return slices.Contains(r.Header.Values(versionHeader), string(api.ApiVersionN3))
 }
 
 func checkVersion(r *http.Request) error {
