@@ -22,9 +22,10 @@ const (
 	// Painting takes a screen 16 to 50 ms, and a camera needs 30 ms in good light and up to 300 ms in dim light on a slow
 	// device. The lower limit allows for the error of the estimate.
 	minLagMS, maxLagMS = -50, 400
-	// minCorrelation is reached by about one other sequence in 500. A true response reaches 0.9 under a lamp of any colour.
+	// minCorrelation is reached by one other sequence in 1,000, or in 50 if there are only eight frames.
+	// A true response reaches 0.9 under a lamp of any colour.
 	minCorrelation = 0.75
-	// minStrength is half a grey level of a face at mid-grey. Weaker responses are lost in rounding.
+	// minStrength is a tenth of a grey level at mid-grey, which is about what the mean of a JPEG's blocks can resolve.
 	minStrength = 0.002
 	// clearStrength is more than a head's sway changes the tint under mixed light, so the light itself has changed.
 	clearStrength = 0.03
@@ -53,10 +54,8 @@ func newTint(r, g, b float64) tint { return tint{(r - g) / math.Sqrt2, (2*b - r 
 // gamma approximates the sRGB curve.
 const gamma = 2.2
 
-// measureTints returns each frame's tint of the face, minus that of the background. Exposure and white balance multiply
-// the whole picture, so they cancel in this difference of logarithms. So does the response of a photograph that fills
-// the frame, whose background is as near to the screen as its face.
-func measureTints(pictures []*picture.Picture, seen []sighting) []tint {
+// measureTints returns, for each frame, how the tints of the face and of the background differ from their trends.
+func measureTints(pictures []*picture.Picture, seen []sighting) (onFace, behind []tint) {
 	const faceSide, gridSide = 10, 16 // cells
 	var faceCells, backCells []int
 	for i := range faceSide * faceSide {
@@ -78,11 +77,7 @@ func measureTints(pictures []*picture.Picture, seen []sighting) []tint {
 		faces = append(faces, cellColours(p, faceSide, faceTransform(&nearest, faceSide)))
 		backs = append(backs, cellColours(p, gridSide, grid))
 	}
-	tints := medianChanges(faces, faceCells)
-	for i, t := range medianChanges(backs, backCells) {
-		tints[i] = tint{tints[i][0] - t[0], tints[i][1] - t[1]}
-	}
-	return tints
+	return medianChanges(faces, faceCells), medianChanges(backs, backCells)
 }
 
 // covers reports whether a point may belong to the customer, who is as near to the screen as the face is: the head with
@@ -147,15 +142,22 @@ func detrend(series []tint) []tint {
 	return series
 }
 
-// measureResponse correlates the tints with the colours, at every lag up to three colours early or late.
-func measureResponse(colours []Colour, timesMS []int64, tints []tint) Response {
+// measureResponse correlates the colours with the face's tint minus the background's, at every lag up to three colours
+// early or late. Exposure and white balance multiply the whole picture, so they cancel in this difference of
+// logarithms. So does the response of a photograph whose background is as near to the screen as its face.
+func measureResponse(colours []Colour, timesMS []int64, onFace, behind []tint) Response {
 	const lagStepMS = 25
-	if len(tints) < minColourFrames {
+	if len(timesMS) < minColourFrames {
 		return Response{}
+	}
+	tints := make([]tint, len(timesMS))
+	for i := range tints {
+		tints[i] = tint{onFace[i][0] - behind[i][0], onFace[i][1] - behind[i][1]}
 	}
 	tints = detrend(tints)
 	energy := dot(tints, tints)
-	r := Response{Strength: math.Round(1e5*math.Sqrt(energy/float64(len(tints)))) / 1e5}
+	// A television behind the customer changes the difference, but not the face.
+	r := Response{Strength: round(math.Sqrt(min(energy, dot(onFace, onFace)) / float64(len(tints))))}
 	for lag := -3 * ColourTime.Milliseconds(); lag <= 3*ColourTime.Milliseconds(); lag += lagStepMS {
 		shown := make([]tint, len(tints))
 		for i, at := range timesMS {

@@ -2,11 +2,14 @@ package challenge
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"image"
 	"image/jpeg"
 	"time"
+
+	"gatehouse/engine/picture"
 )
 
 // Frame is one camera picture of a step: upright and not mirrored.
@@ -29,6 +32,29 @@ const (
 
 // ErrFrames marks frames that cannot be measured. Its details describe only the files, and may be shown to the sender.
 var ErrFrames = errors.New("the frames cannot be used")
+
+// decodeFrames returns pictures of one size, which is at most workingSide.
+func decodeFrames(ctx context.Context, frames []Frame) ([]*picture.Picture, error) {
+	if err := checkFrames(frames); err != nil {
+		return nil, err
+	}
+	pictures := make([]*picture.Picture, len(frames))
+	for i, f := range frames {
+		p, err := picture.Decode(ctx, f.JPEG, picture.Limits{Bytes: MaxFrameBytes, Pixels: MaxSide * MaxSide, LongSide: workingSide})
+		if picture.IsRefusal(err) {
+			return nil, fmt.Errorf("%w: frame %d: %w", ErrFrames, i+1, err)
+		} else if err != nil {
+			return nil, fmt.Errorf("decoding frame %d: %w", i+1, err)
+		}
+		p = p.FitWithin(workingSide)
+		p.FullWidth, p.FullHeight = p.Width, p.Height // so that landmarks are in the pixels that remain
+		// The headers agree, but Exif data can still rotate a picture.
+		if pictures[i] = p; p.Width != pictures[0].Width || p.Height != pictures[0].Height {
+			return nil, fmt.Errorf("%w: frame %d is rotated against the first; send upright frames", ErrFrames, i+1)
+		}
+	}
+	return pictures, nil
+}
 
 // checkFrames checks the number of frames and their headers, before any is decoded.
 func checkFrames(frames []Frame) error {

@@ -106,10 +106,11 @@ func (v *Verdict) judgeStep(o *Observation) {
 }
 
 // isFlat reports whether most turns show no depth. A picture shows it in none, and blur may spoil one of a head's.
+// Looking up does not count: it uncovers the nostrils, and lips move in the same direction.
 func isFlat(done []Observation) bool {
 	turns, deep := 0, 0
 	for _, o := range done {
-		if k := o.Step.Kind; k != Colours && k != ComeCloser {
+		if k := o.Step.Kind; k.isSideways() {
 			turns++
 			if o.Parallax.showsDepth(k) {
 				deep++

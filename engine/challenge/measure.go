@@ -48,7 +48,7 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 	if err := step.check(); err != nil {
 		return Observation{}, err
 	}
-	pictures, err := decodeFrames(ctx, e, frames)
+	pictures, err := decodeFrames(ctx, frames)
 	if err != nil {
 		return Observation{}, err
 	}
@@ -75,8 +75,9 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 	o.Frontal, o.Peak = frontal.index, peak.index
 	switch step.Kind {
 	case Colours:
-		o.Response = measureResponse(step.Colours, o.TimesMS, measureTints(pictures, seen))
-	case TurnLeft, TurnRight, LookUp:
+		onFace, behind := measureTints(pictures, seen)
+		o.Response = measureResponse(step.Colours, o.TimesMS, onFace, behind)
+	case TurnLeft, TurnRight:
 		o.Parallax = measureParallax(frontal, peak)
 	}
 	if o.Liveness, err = e.Faces.AssessLiveness(ctx, frontal.picture, &frontal.face); err != nil {
@@ -86,28 +87,6 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 		return Observation{}, fmt.Errorf("computing templates: %w", err)
 	}
 	return o, nil
-}
-
-func decodeFrames(ctx context.Context, e *engine.Engine, frames []Frame) ([]*picture.Picture, error) {
-	if err := checkFrames(frames); err != nil {
-		return nil, err
-	}
-	pictures := make([]*picture.Picture, len(frames))
-	for i, f := range frames {
-		p, err := e.Decode(ctx, f.JPEG)
-		if picture.IsRefusal(err) {
-			return nil, fmt.Errorf("%w: frame %d: %w", ErrFrames, i+1, err)
-		} else if err != nil {
-			return nil, fmt.Errorf("decoding frame %d: %w", i+1, err)
-		}
-		p = p.FitWithin(workingSide)
-		p.FullWidth, p.FullHeight = p.Width, p.Height // so that landmarks are in the pixels that remain
-		// The headers agree, but Exif data can still rotate a picture.
-		if pictures[i] = p; p.Width != pictures[0].Width || p.Height != pictures[0].Height {
-			return nil, fmt.Errorf("%w: frame %d is rotated against the first; send upright frames", ErrFrames, i+1)
-		}
-	}
-	return pictures, nil
 }
 
 // findFaces searches count evenly spread frames, including the first and the last, and follows the face through the

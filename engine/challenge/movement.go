@@ -13,6 +13,9 @@ type Pose struct {
 	// face and on how the device is held, so only its changes count.
 	Yaw   float64 `json:"yaw"`
 	Pitch float64 `json:"pitch"`
+	// NosePitch estimates the pitch without the mouth. Speech changes Pitch, and tilting a picture changes NosePitch,
+	// but only raising the head changes both.
+	NosePitch float64 `json:"nose_pitch"`
 	// Width is the distance between the eyes, and Height that from the eyes to the mouth, in pixels.
 	Width  float64 `json:"width"`
 	Height float64 `json:"height"`
@@ -31,9 +34,9 @@ const (
 )
 
 // Limits of movements. Necks turn by 70° and tilt back by 50°, less with age, but people who keep an eye on the screen
-// stop at about 30° and 20°. The limits are half of that, and several times the 2° to 3° by which landmarks jitter.
+// stop at about 30° and 15°. The limits are half of that, and well above the 2° to 3° by which landmarks jitter.
 const (
-	minTurn, minLookUp = 14, 9 // degrees
+	minTurn, minLookUp = 14, 7 // degrees
 	// minApproach is 4 cm at the usual 35 cm. An arm that is held still drifts by 1 to 2 cm.
 	minApproach = 1.13
 	// maxStartYaw allows for a device that is held to one side, and for a head that is still returning.
@@ -82,9 +85,14 @@ func estimatePose(f *face.Face) (Pose, bool) {
 	}
 	u, v := locateNose(f)
 	yaw := math.Atan(u * eyeDistanceMM / noseDepthMM)
-	pitch := math.Atan((eyesToNoseMM - v*eyesToMouthMM) / noseDepthMM)
-	return Pose{Yaw: round(yaw * 180 / math.Pi), Pitch: round(pitch * 180 / math.Pi), Width: round(width), Height: round(height)}, true
+	pitch := func(noseMM float64) float64 { return degrees(math.Atan((eyesToNoseMM - noseMM) / noseDepthMM)) }
+	return Pose{
+		Yaw: degrees(yaw), Pitch: pitch(v * eyesToMouthMM), NosePitch: pitch(v * height / width * eyeDistanceMM * math.Cos(yaw)),
+		Width: round(width), Height: round(height),
+	}, true
 }
+
+func degrees(radians float64) float64 { return round(radians * 180 / math.Pi) }
 
 // round keeps three decimals, which keeps observations short.
 func round(v float64) float64 { return math.Round(1000*v) / 1000 }
@@ -97,7 +105,7 @@ func extent(k Kind, start, p Pose) float64 {
 	case TurnRight:
 		return (min(start.Yaw, restingYaw) - p.Yaw) / minTurn
 	case LookUp:
-		return (p.Pitch - start.Pitch) / minLookUp
+		return min(p.Pitch-start.Pitch, p.NosePitch-start.NosePitch) / minLookUp
 	case ComeCloser: // turning changes only one of the two distances
 		return math.Log(min(p.Width/start.Width, p.Height/start.Height)) / math.Log(minApproach)
 	}

@@ -5,9 +5,8 @@ import "math"
 // Parallax is how far the nose moved against the rest of the face, between the frontal frame and the peak. It is
 // measured on pixels, because a landmark model infers depth from a tilted picture too.
 type Parallax struct {
-	// Left and Up are in eye distances, beyond what any smooth surface explains.
+	// Left is the shift to the customer's left in eye distances, beyond what any smooth surface explains.
 	Left float64 `json:"left"`
-	Up   float64 `json:"up"`
 	// Fit is the correlation of the two faces' textures after registration.
 	Fit float64 `json:"fit"`
 }
@@ -16,15 +15,14 @@ const (
 	// minParallax is half of the least that a head shows. A low nose stands 10 mm above the curve of the cheeks, and at
 	// the least turn it moves by 10 mm × tan 14° = 0.04 eye distances. On a picture, flat or bent, it does not move.
 	minParallax = 0.02
-	// minFit separates a registration that found the face from one that failed, whose parallax means nothing. Unrelated
-	// textures reach 0.3; blinks, reflections in glasses and moving shadows spoil less than half of a face.
+	// minFit separates a registration that found the face from one that failed, whose parallax means nothing. Blinks,
+	// reflections in glasses and moving shadows spoil less than half of a face.
 	minFit = 0.5
 )
 
 // showsDepth reports whether the nose moved in the direction of the step.
 func (p Parallax) showsDepth(k Kind) bool {
-	along := map[Kind]float64{TurnLeft: p.Left, TurnRight: -p.Left, LookUp: p.Up * minTurn / minLookUp}[k]
-	return p.Fit >= minFit && along >= minParallax
+	return p.Fit >= minFit && (k == TurnLeft && p.Left >= minParallax || k == TurnRight && p.Left <= -minParallax)
 }
 
 // A displacement is a weighted sum of these terms: 1, u, v, u², uv and v², which describe any view of a flat or bent
@@ -55,7 +53,7 @@ func measureParallax(frontal, peak *sighting) Parallax {
 	if fits[1] > fits[0] {
 		best = 1
 	}
-	return Parallax{Left: round(starts[best][noseTerm]), Up: round(-starts[best][terms+noseTerm]), Fit: round(fits[best])}
+	return Parallax{Left: round(starts[best][noseTerm]), Fit: round(fits[best])}
 }
 
 // sample is a pixel of the frontal face, with its gradient by u and v and the terms' values.

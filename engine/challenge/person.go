@@ -8,8 +8,8 @@ import (
 	"gatehouse/engine/face"
 )
 
-// Portrait is the template of the face in one frame, with a signed byte for each value. That changes a similarity by
-// less than 0.005, and makes an observation several times smaller.
+// Portrait is the template of the face in one frame, with a signed byte for each value. That hardly changes a
+// similarity, and makes an observation several times smaller.
 type Portrait struct {
 	Model  string `json:"model"`
 	Vector []byte `json:"vector"`

@@ -25,6 +25,8 @@ const (
 	Colours    Kind = "colours"
 )
 
+func (k Kind) isSideways() bool { return k == TurnLeft || k == TurnRight }
+
 func movements() []Kind { return []Kind{TurnLeft, TurnRight, LookUp, ComeCloser} }
 
 // Colour is an sRGB colour that fills the screen. It is [r, g, b] in JSON.
@@ -111,15 +113,15 @@ func drawMovement(random *rand.Rand, moves []Kind) Kind {
 	}
 }
 
-// isAllowed checks the movements from index from on. ComeCloser occurs at most once, so that every path has a turn,
-// which shows depth. No movement occurs three times in a row, which would look like a fault.
+// isAllowed checks the movements from index from on. Even the short path has a turn to one side, which shows depth best.
+// ComeCloser occurs at most once, and no movement three times in a row, which would look like a fault.
 func isAllowed(path []Kind, from int) bool {
 	for i := from; i < len(path); i++ {
 		if path[i] == ComeCloser && slices.Contains(path[:i], ComeCloser) || i >= 2 && path[i] == path[i-1] && path[i] == path[i-2] {
 			return false
 		}
 	}
-	return true
+	return from >= shortPath || slices.ContainsFunc(path[:shortPath], Kind.isSideways)
 }
 
 // drawColours draws a sequence in which every colour differs from the two before it. The colours are the six hues of
