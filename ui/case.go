@@ -43,6 +43,7 @@ type Case struct {
 	Gone                  []string // notices of face matches that are no longer on file
 	Fields                FieldTable
 	Chip                  []ChipFact
+	Challenge             []ChipFact
 	Applicant             Applicant
 	Decision              *Decision
 	Steps                 []HistoryEntry

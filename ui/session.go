@@ -16,6 +16,7 @@ type Session struct {
 	Pictures          []Picture
 	Fields            FieldTable
 	Chip              []ChipFact
+	Challenge         []ChipFact
 	Applicant         Applicant
 	Report            *KYCReportForm // nil until a purpose is chosen
 
@@ -32,7 +33,7 @@ type Session struct {
 
 func (*Session) template() string { return "session" }
 
-// ChipFact is something that was found of a document's chip.
+// ChipFact is something that was found of a document's chip or of the challenge.
 type ChipFact struct{ Name, Value string }
 
 // KYCReportForm downloads the KYC report of a session or a customer.

@@ -24,6 +24,7 @@ type NewVerification struct {
 	Channels                               []Option
 	Files                                  []FileField
 	Chip                                   FileField
+	Attended                               FormValue
 	Formats                                string
 }
 
@@ -43,7 +44,8 @@ type Progress struct {
 	Files                []FileField // those that the session waits for
 	Formats              string
 	Expires              time.Time
-	Seen                 string // the revision of the evidence that the form was made for
+	Seen                 string    // the revision of the evidence that the form was made for
+	Attended             FormValue // has no name if the statement cannot be made
 }
 
 func (*Progress) template() string { return "progress" }

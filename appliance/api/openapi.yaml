@@ -2272,6 +2272,28 @@ paths:
         "410": {$ref: "#/components/responses/Erased"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/sessions/{session}/attendance:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/SessionID"}]
+    put:
+      operationId: attendSession
+      x-roles: [operator]
+      x-audit: liveness.attend
+      x-client: AttendSession
+      tags: [sessions]
+      summary: Vouch that the customer is present
+      description: |
+        States that the customer is with your staff, who see the selfie being taken, like `attended` in a new session.
+        It is possible until the session is submitted, and cannot be withdrawn. Repeating it has no further effect.
+      responses:
+        "200": {description: Recorded, content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Erased"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/sessions/{session}/submit:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/Language"}]
     post:
@@ -5333,6 +5355,7 @@ components:
         subject: {type: string, maxLength: 64, description: "Only for `reauthentication`, in place of `subject_ref`: the `subject` of an earlier session"}
         priority: {$ref: "#/components/schemas/SessionPriority"}
         metadata: {$ref: "#/components/schemas/Metadata"}
+        attended: {type: boolean, description: "`true`: you vouch that the customer is with your staff, who see the selfie being taken. The statement is audited, and gives the presence `attended`"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
     Session:
       type: object
@@ -5349,6 +5372,7 @@ components:
         finished_at: {type: string, format: date-time}
         cancelled_at: {type: string, format: date-time}
         face_session: {type: string, description: "Of a re-authentication: the identity verification whose face it is compared with"}
+        attended: {type: boolean, description: Staff have vouched for the customer's presence}
         evidence: {type: array, description: The pictures, items: {$ref: "#/components/schemas/Evidence"}}
         chip: {$ref: "#/components/schemas/Chip"}
         capture: {$ref: "#/components/schemas/CaptureProgress"}
@@ -5432,8 +5456,18 @@ components:
       properties:
         document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication", example: visual}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
-        presence: {type: string, description: "What shows that the person was there. `none`: nothing, in a document check. `uploaded_photo`: a photograph that the client supplied, with passive liveness", example: uploaded_photo}
+        presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo` (before version 3 `uploaded_photo`): a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: uploaded_photo}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
+    ChallengeTry:
+      type: object
+      required: [started_at, result, chain]
+      properties:
+        started_at: {type: string, format: date-time}
+        result: {type: string, description: "`passed`, `failed`, or `interrupted` if it was not judged"}
+        no_flash: {type: boolean, description: The customer declined flashing colours}
+        steps: {type: array, items: {type: string}, description: The steps that were answered}
+        findings: {type: array, items: {type: string}, description: "Why it was not passed, such as `wrong_movement`, `flat` or `too_late`"}
+        chain: {type: string, description: The last link of the hash chain over the nonce and all frames}
     ChipReport:
       type: object
       description: What was found of the document's chip. Only for the roles reviewer and compliance
@@ -5499,6 +5533,7 @@ components:
         document: {$ref: "#/components/schemas/DocumentData"}
         print: {type: array, items: {$ref: "#/components/schemas/PrintedField"}, description: "Absent if no MRZ was found, and in results of earlier releases"}
         chip: {$ref: "#/components/schemas/ChipReport"}
+        challenge: {type: array, items: {$ref: "#/components/schemas/ChallengeTry"}, description: "The tries at the challenge, oldest first. Only for the roles reviewer and compliance"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
         earlier_session: {type: string, description: The session in which this customer was last approved with another name or date of birth; only for the roles reviewer and compliance}
         monitored_customer: {$ref: "#/components/schemas/MonitoredCustomer"}

@@ -122,6 +122,8 @@ func (a *applier) attendSession(p *command.Attend) error {
 	switch {
 	case err != nil:
 		return err
+	case a.Actor.GetType() == ActorCustomer:
+		return refuse(Malformed)
 	case s.Attended:
 		a.Events = nil // the same statement again: no-op
 		return nil

@@ -24,13 +24,6 @@ import (
 	"gatehouse/store/state"
 )
 
-// These are the findings of the server, beside those of package challenge.
-const (
-	findingEarly         = "too_early"
-	findingLate          = "too_late"
-	findingModelsChanged = "models_changed"
-)
-
 // begin adds a try, and draws its first step.
 func (s *Service) begin(p *progress, noFlash bool) error {
 	set, err := s.models.Current()
@@ -80,13 +73,13 @@ func (s *Service) answer(ctx context.Context, p *progress, m *Manifest, frames [
 	}
 	switch missed := CheckTiming(m.span(), arrived.Sub(r.ShownAt), r.ShownBy == s.store.Node); {
 	case errors.Is(missed, ErrEarly):
-		p.end(measurement.TryFailed, findingEarly)
+		p.end(measurement.TryFailed, measurement.FindingEarly)
 		return nil, nil
 	case missed != nil: // a slow network or a lost node is more likely than an attack
-		p.end(measurement.TryInterrupted, findingLate)
+		p.end(measurement.TryInterrupted, measurement.FindingLate)
 		return nil, nil
 	case pack == nil:
-		p.end(measurement.TryInterrupted, findingModelsChanged)
+		p.end(measurement.TryInterrupted, measurement.FindingModelsChanged)
 		return nil, nil
 	}
 	o, outcome, err := s.measure(ctx, p, pack, m, frames)

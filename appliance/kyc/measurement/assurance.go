@@ -1,5 +1,7 @@
 package measurement
 
+import "gatehouse/appliance/kyc/ruleset"
+
 // Assurance states what evidence a decision is based on, so that a check of pictures is not mistaken for a
 // stronger check. Stronger evidence will add new values; the meaning of existing values never changes.
 type Assurance struct {
@@ -7,7 +9,8 @@ type Assurance struct {
 	Document string `json:"document"`
 	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
-	// Presence names what shows that the person was there.
+	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, but with UploadedPhoto for a photo,
+	// as earlier releases wrote and read it.
 	Presence string `json:"presence"`
 	// Waived lists the checks that failed and were waived by the operator.
 	Waived []string `json:"waived,omitempty"`
@@ -40,8 +43,13 @@ func (a Assurance) String() string {
 	case document == ChipCheck:
 		document = "by its chip (cloning not excluded)"
 	}
-	if presence == UploadedPhoto {
+	switch presence {
+	case UploadedPhoto, ruleset.PresencePhoto:
 		presence = "an uploaded photograph"
+	case ruleset.PresenceAttended:
+		presence = "staff, who attended the customer"
+	case ruleset.PresenceChallenge:
+		presence = "a challenge in front of the camera"
 	}
 	text := "document checked " + document + ", presence from " + presence
 	if a.Document == NotChecked {

@@ -70,6 +70,9 @@ func (w *verification) measureSelfie(ctx context.Context, in Evidence) error {
 		return err
 	}
 	w.liveness = &l
+	if err := w.compareWithChallenge(ctx, in.ChallengeFace); err != nil {
+		return err
+	}
 	return w.fuseFrames(ctx, in.Frames)
 }
 

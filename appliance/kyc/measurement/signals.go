@@ -39,7 +39,13 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	r, w := m.result, m.work
 	r.Likeness = l
 	attributes := Attributes(w.document, w.v.now())
-	added := &signalList{m.policy.Reevaluate(r.Signals, attributes)}
+	added := &signalList{slices.Clone(r.Signals)}
+	m.addPresenceSignals(added)
+	added.signals = m.policy.Presence.Apply(m.policy.Reevaluate(added.signals, attributes), m.presence.Origin)
+	if level := ruleset.Presence(added.signals); level != ruleset.PresencePhoto {
+		r.Assurance.Presence = level
+	}
+	r.Challenge = m.presence.Tries
 	m.addApplicantSignals(added)
 	if !m.standalone {
 		w.v.scope.addGallerySignals(added, l, r.TimingsMS["search"])

@@ -52,6 +52,8 @@ func (v *Verifier) Simulate(seed string, all []Specimen) (*Run, error) {
 }
 
 func (r *simulation) result() *Measurements {
+	match := &r.v.engine.Pack().Calibration.Match
+	r.challengeMatch = &face.Comparison{Similarity: (match.Match + 1) / 2, Model: match.EmbeddingID} // it only counts after a passed challenge
 	m := r.buildResult()
 	m.result.Models = []Model{} // no model ran
 	m.result.Signals, m.result.Assurance = r.applyOverrides(m.result.Signals), PictureAssurance()

@@ -55,6 +55,7 @@ type Evidence struct {
 	Chip                           *chip.Files // nil if no chip data was sent
 	Nonce                          []byte      // the challenge that the chip had to answer; nil if there was none
 	CloneSuspected                 bool        // an earlier reading of the chip gave a wrong response
+	ChallengeFace                  []byte      // a frame of a passed challenge, to compare with the selfie; may be nil
 }
 
 // Result is the result of a verification.
@@ -70,6 +71,8 @@ type Result struct {
 	Print []PrintedField `json:"print,omitempty"`
 	// Chip describes the chip, or is nil if none was sent.
 	Chip *ChipReport `json:"chip,omitempty"`
+	// Challenge lists the tries at the challenge.
+	Challenge []ChallengeTry `json:"challenge,omitempty"`
 	// EarlierSession is the session in which a returning customer had a different identity.
 	EarlierSession string `json:"-"`
 	Face           Face   `json:"face"`
@@ -185,10 +188,11 @@ func (v *Verifier) Verify(ctx context.Context, in Evidence) (*Result, error) {
 
 // Measurements holds the results of a verification that is measured but not yet decided.
 type Measurements struct {
-	work   *verification
-	result Result
-	policy *ruleset.Policy
-	known  *KnownIdentity
+	work     *verification
+	result   Result
+	policy   *ruleset.Policy
+	known    *KnownIdentity
+	presence Presence
 	// answers holds the signals of the tenant's connectors.
 	answers []engine.Signal
 	// standalone is set if there is no gallery, so that the rules about it do not apply.
@@ -256,6 +260,7 @@ type verification struct {
 	liveness          *face.Liveness
 	otherPersonFrames int // frames that show another person
 	frames            int
+	challengeMatch    *face.Comparison // of the selfie with the challenge; nil if they were not compared
 
 	comparison *face.Comparison
 	copied     *copyCheck

@@ -90,7 +90,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		return err
 	}
 	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
-		Chip: r.Chip, EarlierSession: r.EarlierSession}
+		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession}
 	if cmd.Result.Detail, err = records.SealJSON(u, records.Place("results", "detail", row.Id), detail); err != nil {
 		return err
 	}

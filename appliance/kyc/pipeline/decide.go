@@ -47,6 +47,11 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 		}
 		m = m.WithKnownIdentity(known)
 	}
+	tries, err := p.store.ChallengeTries(v.session)
+	if err != nil {
+		return err
+	}
+	m = m.WithPresence(measurement.Presence{Origin: records.Origin(v.session), Attended: v.session.Attended, Tries: tries})
 	v.result, err = m.WithConnectorAnswers(v.answers).WithPolicy(&v.policy.Policy).Decide(ctx, searchResult)
 	return err
 }

@@ -48,12 +48,17 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 	}
 	in := &measurement.Evidence{Expected: expected, Nonce: row.ChipNonce, CloneSuspected: row.CloneSuspected}
 	for _, e := range records.SortedEvidence(row.Evidence) {
-		if e.Refused != "" {
+		// The challenge's frames were judged already. They must not count as uploaded frames, whose rules may reject.
+		if e.Refused != "" || e.Challenged && (e.Slot != state.SlotChallengeFace || !row.Challenge.GetPassed()) {
 			continue
 		}
 		b, err := p.store.ReadEvidence(ctx, row, e)
 		if err != nil {
 			return nil, err
+		}
+		if e.Challenged {
+			in.ChallengeFace = b
+			continue
 		}
 		switch e.Slot {
 		case state.SlotFront:

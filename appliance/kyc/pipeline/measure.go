@@ -98,7 +98,7 @@ func (p *Pipeline) simulate(verifier *measurement.Verifier, row *command.Session
 	var all []measurement.Specimen
 	frames := 0
 	for _, e := range records.SortedEvidence(row.Evidence) {
-		if e.Refused != "" {
+		if e.Refused != "" || e.Challenged {
 			continue
 		}
 		one := measurement.Specimen{Input: inputOf(e.Slot), Name: e.Specimen}

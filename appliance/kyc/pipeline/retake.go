@@ -66,7 +66,7 @@ func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *com
 	if refused.Input == measurement.Frame {
 		var frames []string
 		for _, e := range records.SortedEvidence(row.Evidence) {
-			if state.LookupSlot(e.Slot).Kind == state.FrameSlot && e.Refused == "" {
+			if state.LookupSlot(e.Slot).Kind == state.FrameSlot && e.Refused == "" && !e.Challenged {
 				frames = append(frames, e.Slot)
 			}
 		}

@@ -159,6 +159,10 @@ func (k *Manager) checkVersion(document []byte, s *Settings, recent string) erro
 			return problem.New(problem.ClusterState, "a chip (require_chip) cannot be required before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave require_chip out")
 		}
+		if _, ok := members["minimum_presence"]; ok && !v.SupportsPresence() {
+			return problem.New(problem.ClusterState, "a minimum presence (minimum_presence) cannot be set before the cluster's upgrade is finalised").
+				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_presence out")
+		}
 		if s.namesDocumentsWithoutMRZ(members) && !v.SupportsExpectedIdentity() {
 			return problem.New(problem.ClusterState, "layouts and the type driving_licence cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave them out")

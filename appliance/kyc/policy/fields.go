@@ -36,6 +36,11 @@ func (k *Manager) Form(tenant string) (Form, error) {
 	return NewForm(packs[0].Calibration, rules, lists)
 }
 
+const (
+	remoteHelp = "Recommended: challenge. Sessions without a capture link then go to review."
+	localHelp  = "Choose attended if staff must vouch that the customer was with them."
+)
+
 // NewForm returns a field for every member of Settings. A new setting needs one row here.
 func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*command.List) (Form, error) {
 	texts, err := customer.Read()
@@ -59,6 +64,9 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		return []Input{{Kind: Integer, Unit: unit, Default: strconv.Itoa(n), ZeroIsDefault: true}}
 	}
 	anyRate, toggle, text := []Input{{Kind: Rate, Unit: "%"}}, []Input{{Kind: Switch, Default: off}}, []Input{{Kind: Text}}
+	presence := func(level string) []Input {
+		return []Input{{Kind: Choice, Choices: ruleset.PresenceLevels(), Default: level}}
+	}
 	m := &models.Match
 	return Form{
 		{Section: "Thresholds", Path: "thresholds/match_fmr", Label: "Face match", Inputs: rate(m.SettingFMR(m.Match)),
@@ -84,6 +92,14 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "A younger holder goes to review. 0 means no minimum."},
 		{Path: "reauthentication/max_attempts", Label: "Attempts at re-authentication", Inputs: period(state.DefaultMaxReauthentications, "in a row"),
 			Help: "After this many without an approval, the customer needs a full verification, or a reviewer must unlock them."},
+
+		{Section: "Minimum presence", Path: "minimum_presence/capture_link", Label: "With a capture link", Inputs: presence(ruleset.PresenceChallenge),
+			Help: "Below the minimum a session goes to review. The levels, weakest first: photo, attended (staff vouch for it), challenge."},
+		{Path: "minimum_presence/web", Label: "Consent on the website", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
+		{Path: "minimum_presence/app", Label: "Consent in the app", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
+		{Path: "minimum_presence/phone", Label: "Consent by phone", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
+		{Path: "minimum_presence/branch", Label: "Consent in the branch", Inputs: presence(ruleset.PresencePhoto), Help: localHelp},
+		{Path: "minimum_presence/paper", Label: "Consent on paper", Inputs: presence(ruleset.PresencePhoto), Help: localHelp},
 
 		{Section: "Review", Path: "review/minutes", Label: "Deadlines", Layout: Tuple, Inputs: deadlines,
 			Help: "The time to decide a case, by its priority. After that it is overdue."},

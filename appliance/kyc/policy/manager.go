@@ -194,7 +194,7 @@ func wrapErrNewer(kind string, n uint64, err error) error {
 // policy converts the settings' rates to a pack's thresholds.
 func (d *documents) policy(models *pack.Calibration) *Policy {
 	s, p := d.Settings, &Policy{documents: d}
-	p.Rules, p.Connectors = d.rules, s.connectorNames()
+	p.Rules, p.Connectors, p.Presence = d.rules, s.connectorNames(), s.Presence
 	p.Admission = ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip)}
 	p.Thresholds, p.Rates, p.Published, p.Model = ruleset.Thresholds{}, ruleset.Thresholds{}, ruleset.Thresholds{}, models.Match.EmbeddingID
 	p.Frozen = models.Match.Frozen != nil

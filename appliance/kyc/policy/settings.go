@@ -46,6 +46,8 @@ type Settings struct {
 	RequireChip []AcceptedDocument `json:"require_chip"`
 	// Layouts holds the bank's own layouts of documents without an MRZ, each as layout.Parse reads it.
 	Layouts []map[string]any `json:"layouts"`
+	// Presence holds the levels of presence below which a session goes to review.
+	Presence ruleset.MinimumPresence `json:"minimum_presence"`
 	// MinimumAge is the age below which a holder goes to review; nil: 18.
 	MinimumAge       *int `json:"minimum_age"`
 	Reauthentication struct {
@@ -190,6 +192,7 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	if n := s.Reauthentication.MaxAttempts; n < 0 || n > maxReauthentications {
 		d.AddMistake("reauthentication/max_attempts", "max_attempts must be 1 to %d", maxReauthentications)
 	}
+	s.checkPresence(d)
 	s.checkReview(d)
 	s.checkScreening(d)
 	if h := s.FourEyes.CoolingOffHours; h != 0 && (h < state.MinCoolingOffHours || h > state.MaxCoolingOffHours) {
@@ -202,6 +205,16 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	s.Branding.check(d)
 	s.Capture.check(d)
+}
+
+func (s *Settings) checkPresence(d *strictyaml.Document) {
+	levels := s.Presence.Channels()
+	levels["capture_link"] = s.Presence.CaptureLink
+	for _, name := range slices.Sorted(maps.Keys(levels)) {
+		if all := ruleset.PresenceLevels(); levels[name] != "" && !slices.Contains(all, levels[name]) {
+			d.AddMistake("minimum_presence/"+name, "%s must be one of %s%s", name, strings.Join(all, ", "), strictyaml.DidYouMean(levels[name], all))
+		}
+	}
 }
 
 func (s *Settings) checkScreening(d *strictyaml.Document) {

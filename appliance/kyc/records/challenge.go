@@ -3,6 +3,7 @@ package records
 import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -38,4 +39,12 @@ func (s *Store) ChallengeTries(row *command.Session) (tries []measurement.Challe
 		return nil, DamagedError(err, "the challenge of session "+row.Id)
 	}
 	return tries, nil
+}
+
+// Origin returns what selects a session's minimum presence. A session without a selfie needs none.
+func Origin(row *command.Session) ruleset.Origin {
+	if !state.NeedsSelfie(row.Kind) {
+		return ruleset.Origin{}
+	}
+	return ruleset.Origin{Channel: row.Consent.GetChannel(), HasTicket: row.Ticket != nil}
 }

@@ -111,6 +111,12 @@ func ShortReason(code string) string {
 		return "Faces not compared"
 	case "match.other_person", "selfie.other_person":
 		return "Faces differ"
+	case "presence.challenge_failed":
+		return "Challenge not passed"
+	case "presence.insufficient":
+		return "Presence not shown"
+	case "presence.other_person":
+		return "Challenge and selfie differ"
 	case "score.doubtful", "score.low":
 		return "Low overall score"
 	case "score.unavailable":

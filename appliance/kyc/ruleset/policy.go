@@ -25,6 +25,7 @@ type Policy struct {
 	// Connectors names the connectors in the settings.
 	Connectors []string
 	Admission
+	Presence MinimumPresence
 }
 
 // Reevaluate returns the signals re-evaluated with the policy's thresholds, plus the admission signals for
@@ -34,9 +35,14 @@ func (p *Policy) Reevaluate(signals []engine.Signal, of Attributes) []engine.Sig
 		return ConnectorOf(s.Name) != "" && !slices.Contains(p.Connectors, ConnectorOf(s.Name))
 	})
 	for i := range all {
+		name := all[i].Name
+		if name == ChallengePerson { // judged like the comparison with the portrait
+			all[i].Name = Match
+		}
 		if threshold, own := p.Thresholds[all[i].Name]; own {
 			p.applyThreshold(&all[i], threshold)
 		}
+		all[i].Name = name
 	}
 	for _, s := range p.Admission.signals(of) {
 		if findSignal(all, s.Name).Name == "" { // otherwise a specimen has set it

@@ -195,6 +195,11 @@ func Signals() []Signal {
 		{Name: NoAttack, Label: "No print, screen or mask", Unit: "P(live)", AuditAction: audit.LivenessProcess, Picture: Selfie, Suspicious: true},
 		{Name: Liveness, Label: "Live person", Unit: "P(live)", AuditAction: audit.LivenessProcess, Picture: Selfie, Suspicious: true},
 
+		{Name: Challenge, Label: "Challenge passed", Unit: Fact, AuditAction: audit.LivenessProcess, Suspicious: true},
+		{Name: ChallengePerson, Label: "Challenge shows the person of the selfie", Unit: "cosine", AuditAction: audit.LivenessProcess, Suspicious: true},
+		{Name: Attended, Label: "Attended by staff", Unit: Fact, AuditAction: audit.LivenessProcess},
+		{Name: PresenceSufficient, Label: "Required presence shown", Unit: Fact, AuditAction: audit.LivenessProcess},
+
 		{Name: Unique, Label: "Face not on file as another customer", Unit: "persons", AuditAction: audit.DuplicateSearch, Suspicious: true},
 		{Name: NotListed, Label: "Face not on the blocklist", Unit: "persons", AuditAction: audit.DuplicateSearch, Suspicious: true},
 		{Name: Attempts, Label: "Face not tried with several documents", Unit: "documents", AuditAction: audit.DuplicateSearch, Suspicious: true},

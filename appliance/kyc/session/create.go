@@ -31,6 +31,7 @@ type Request struct {
 	Consent   *command.Consent // may be nil if there is a ticket
 	Ticket    *command.Ticket  // the first capture link; see package capture
 	Retakes   bool             // the client can handle retake requests
+	Attended  bool             // the caller vouches that the customer is with staff; see Attend
 }
 
 // Create creates a session. A repeated request returns the session as it was created.
@@ -117,7 +118,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	row := &command.Session{
 		Id: id.New(id.Session, now, s.store.Rand), Tenant: c.Tenant, Kind: r.Kind, Batch: r.Batch, Consent: r.Consent,
 		CreatedBy: c.Client, CreatedNs: now.UnixNano(), ExpiresNs: now.Add(TTL).UnixNano(), TtlNs: int64(TTL),
-		Retakes: r.Retakes, Ticket: r.Ticket, Ambiguous: len(known) > 1,
+		Retakes: r.Retakes, Ticket: r.Ticket, Attended: r.Attended, Ambiguous: len(known) > 1,
 	}
 	if row.ChipNonce, err = s.newNonce(); err != nil {
 		return nil, err
@@ -136,6 +137,13 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	}
 	if r.Ticket != nil {
 		events = append(events, LinkEvent(c, row.Id, r.Ticket.Link, r.Ticket.LinkUntilNs))
+	}
+	if r.Attended {
+		e, err := s.attendanceEvent(c, row)
+		if err != nil {
+			return nil, err
+		}
+		events = append(events, e)
 	}
 	a, err := s.store.Propose(ctx, c, command.Type_CREATE_SESSION, &command.CreateSession{Session: row, Subject: u}, idem, events...)
 	if records.ShouldRetry(ctx, err) {
@@ -187,5 +195,6 @@ func (s *Service) initialSession(c access.Caller, session string) (*Session, err
 		return nil, err
 	}
 	return &Session{Session: &command.Session{Id: row.Id, Tenant: row.Tenant, Subject: row.Subject, Kind: row.Kind, Batch: row.Batch,
-		State: state.Created, Consent: row.Consent, CreatedNs: row.CreatedNs, ExpiresNs: row.CreatedNs + row.TtlNs, ChipNonce: row.ChipNonce}}, nil
+		State: state.Created, Consent: row.Consent, CreatedNs: row.CreatedNs, ExpiresNs: row.CreatedNs + row.TtlNs, ChipNonce: row.ChipNonce,
+		Attended: row.Attended}}, nil
 }

@@ -138,7 +138,8 @@ func (s *Service) compareOutcomes(ctx context.Context, row *command.Session, now
 	}
 	var came [2]ruleset.Decision
 	for i, p := range []*ruleset.Policy{now, then} {
-		if came[i], err = p.Rules.WithAttributes(attributes).ForKind(row.Kind).Decide(ctx, p.Reevaluate(past.Signals, attributes)); err != nil {
+		signals := p.Presence.Apply(p.Reevaluate(past.Signals, attributes), records.Origin(row))
+		if came[i], err = p.Rules.WithAttributes(attributes).ForKind(row.Kind).Decide(ctx, signals); err != nil {
 			return nil, err
 		}
 	}

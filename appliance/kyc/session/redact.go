@@ -65,12 +65,12 @@ func redact(c access.Caller, x *Session) *Session {
 }
 
 // redactForFirstVersion leaves a client of the first API version the suspicions that it has always seen, but hides
-// the categories of alerts, true matches, what connectors say and what is wrong with a chip.
+// the categories of alerts, true matches, what connectors say and what is wrong with a chip or a challenge.
 func redactForFirstVersion(x *Session) *Session {
 	d := x.Decision
 	isHidden := func(signal string) bool {
-		ofChip := strings.HasPrefix(signal, ruleset.Chip) && ruleset.RevealsSuspicion(signal)
-		return ruleset.IsCategorySignal(signal) || ruleset.ConnectorOf(signal) != "" || ofChip && d.Outcome != state.Approved
+		isNewSuspicion := (strings.HasPrefix(signal, ruleset.Chip) || ruleset.IsPresenceSignal(signal)) && ruleset.RevealsSuspicion(signal)
+		return ruleset.IsCategorySignal(signal) || ruleset.ConnectorOf(signal) != "" || isNewSuspicion && d.Outcome != state.Approved
 	}
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return isHidden(s.Name) })
 	if d.Nearest != nil && slices.ContainsFunc(d.Nearest.Changes, func(c ruleset.Change) bool { return isHidden(c.Signal) }) {

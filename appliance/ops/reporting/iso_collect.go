@@ -107,7 +107,7 @@ func (s *Service) tenantSettings(tenant string) (map[string]string, error) {
 	if err := json.Unmarshal(b, &sections); err != nil {
 		return nil, err
 	}
-	harmless := []string{"thresholds", "documents", "require_chip", "minimum_age", "review", "screening", "changes", "four_eyes"}
+	harmless := []string{"thresholds", "documents", "require_chip", "minimum_age", "minimum_presence", "review", "screening", "changes", "four_eyes"}
 	maps.DeleteFunc(all, func(name, _ string) bool {
 		section, _, _ := strings.Cut(name, ".")
 		return !slices.Contains(harmless, section)

@@ -62,6 +62,8 @@ type Session struct {
 	Pictures []Picture `json:"pictures,omitempty"`
 	// Chip describes the document's chip. The portrait of an authentic one is among the pictures.
 	Chip *measurement.ChipReport `json:"chip,omitempty"`
+	// Challenge lists the tries at the challenge. Frames of the last one are among the pictures.
+	Challenge []measurement.ChallengeTry `json:"challenge,omitempty"`
 	// PicturesDeleted means that their retention period has ended.
 	PicturesDeleted bool         `json:"pictures_deleted,omitempty"`
 	Retakes         []Retake     `json:"retakes,omitempty"`

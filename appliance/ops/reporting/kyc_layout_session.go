@@ -177,13 +177,17 @@ func (x *Session) identityBlocks() (blocks []document.Block) {
 		t := fieldTable(d.Fields)
 		blocks = append(blocks, facts(fact("Document type", words(d.Type)), code("Machine-readable zone", strings.Join(d.MRZ, "\n"))), t)
 	}
-	if x.Chip != nil {
-		t := table("", "Chip", "Finding")
-		for _, f := range wording.Chip(x.Chip) {
+	addFindings := func(heading string, all []wording.Fact) {
+		t := table("", heading, "Finding")
+		for _, f := range all {
 			t.Rows = append(t.Rows, plain(f.Name, f.Value))
 		}
-		blocks = append(blocks, t)
+		if len(all) > 0 {
+			blocks = append(blocks, t)
+		}
 	}
+	addFindings("Chip", wording.Chip(x.Chip))
+	addFindings("Challenge", wording.Challenge(x.Challenge))
 	if len(x.Corrections) > 0 {
 		t := table("", "Entered or corrected by", "Name", "Date of birth", "Document number")
 		for _, c := range x.Corrections {

@@ -101,9 +101,10 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 			MRZ    *struct{ Lines []string }
 			Fields map[string]document.Field
 		}
-		Search *measurement.SearchResult `json:"likeness"`
-		Print  []measurement.PrintedField
-		Chip   *measurement.ChipReport
+		Search    *measurement.SearchResult `json:"likeness"`
+		Print     []measurement.PrintedField
+		Chip      *measurement.ChipReport
+		Challenge []measurement.ChallengeTry
 	}
 	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, &detail); err != nil {
 		return records.DamagedError(err, "the result of session "+row.Id)
@@ -114,6 +115,7 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 			x.Document.MRZ = read.MRZ.Lines
 		}
 	}
+	x.Challenge = detail.Challenge
 	if x.Chip = detail.Chip; x.Chip != nil && x.Chip.Status == chip.Authentic {
 		if e := state.EvidenceIn(row, state.SlotChip); e != nil {
 			x.Pictures = append(x.Pictures, Picture{ID: e.Id, Slot: e.Slot, AddedAt: timeFromNs(e.AddedNs), StoredSHA256: e.Blob})

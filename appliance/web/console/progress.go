@@ -51,6 +51,9 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progres
 		state.Failed:    "The verification could not be completed. Start a new one, and tell your administrator if it fails again.",
 	}[s.State]
 	p.Text = cmp.Or(kindOutcome(s), p.Text)
+	if state.NeedsSelfie(s.Kind) && !s.Attended {
+		p.Attended = u.value(attendedField)
+	}
 	if session.IsStaff(v.who) {
 		p.Case = s.Case
 	}
@@ -98,7 +101,7 @@ func (v *requestContext) retakePictures() error {
 	if _, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")); err != nil {
 		return err
 	}
-	u := v.receiveUpload([]string{"seen"}, slotNames())
+	u := v.receiveUpload([]string{"seen", attendedField}, slotNames())
 	defer u.release()
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")) // as it is after the upload
 	if err != nil {
@@ -108,7 +111,10 @@ func (v *requestContext) retakePictures() error {
 	if u.err() == nil && isCollecting(s) && u.text("seen") == evidenceRevision(s) { // a form that is sent twice must not use up two tries
 		files = v.checkFiles(u, wantedSlots(s))
 	}
-	if err = u.err(); err == nil {
+	if err = u.err(); err == nil && isCollecting(s) && u.text(attendedField) == "yes" {
+		err = v.Sessions.Attend(v.ctx(), v.who, s.Id)
+	}
+	if err == nil {
 		err = v.Sessions.Complete(v.ctx(), v.who, s.Id, files)
 	}
 	if err != nil {

@@ -77,6 +77,8 @@ func (v *requestContext) showSession() error {
 	if seen != nil {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
 		p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(p.Pictures, s.Session, p.Purpose)
+		p.Challenge = seen.challengeFacts()
+		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
 	}
 	return v.render("Session", p)
 }
@@ -91,6 +93,7 @@ type resultDetail struct {
 	Customer       *records.Customer         `json:"monitored_customer"`
 	Print          []measurement.PrintedField
 	Chip           *measurement.ChipReport
+	Challenge      []measurement.ChallengeTry
 	Expected       measurement.ExpectedIdentity
 	EarlierSession string `json:"earlier_session"`
 }

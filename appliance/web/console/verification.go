@@ -21,6 +21,7 @@ const (
 	newVerificationPath  = "/console/sessions/new"
 	newVerificationTitle = "New verification"
 	chipField            = state.SlotChip + "[]" // takes several files
+	attendedField        = "attended"
 )
 
 // evidenceSlot is a file that staff can upload.
@@ -58,6 +59,9 @@ func newVerificationPage(u *upload, kind string) *ui.NewVerification {
 		Channel: u.value("consent.channel"), Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"),
 		Day: u.value("consent.given_at")}
 	p.Kind, p.Kinds = kindView(kind), selectOption(kind, labelOptions("", wording.Kinds())[1:]...)
+	if state.NeedsSelfie(kind) {
+		p.Attended = u.value(attendedField)
+	}
 	for _, s := range evidenceSlots() {
 		if state.AcceptsSlot(kind, s.slot) {
 			p.Files = append(p.Files, s.view(u, slices.Contains(state.RequiredSlots(kind), s.slot)))
@@ -75,7 +79,7 @@ func (v *requestContext) showNewVerification() error {
 // startVerification checks the whole form before it creates the session.
 func (v *requestContext) startVerification() error {
 	u := v.receiveUpload([]string{"reference", "expected.name", "expected.birth_date", "consent", "consent.text_version", "consent.channel",
-		"consent.when", "consent.given_at"}, append(slotNames(), chipField))
+		"consent.when", "consent.given_at", attendedField}, append(slotNames(), chipField))
 	defer u.release()
 	started, err := v.startFrom(u)
 	if err != nil {
@@ -139,7 +143,7 @@ func (v *requestContext) sessionRequest(u *upload) session.Request {
 	} else {
 		u.blame("", err)
 	}
-	r.Retakes = true
+	r.Retakes, r.Attended = true, u.text(attendedField) == "yes"
 	return r
 }
 

@@ -53,6 +53,7 @@ func sessionResponse(x *session.Session, said responseOptions) api.Session {
 		FinishedAt: optionalTime(x.FinishedNs),
 		Evidence:   []api.Evidence{}, Attempt: ptrOrNil(int(x.Attempt)), Failure: ptrOrNil(x.Failure), Test: ptrOrNil(said.test),
 	}
+	out.Attended = ptrOrNil(x.Attended)
 	if x.Batch {
 		out.Priority = api.SessionPriorityBatch
 	}

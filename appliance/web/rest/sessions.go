@@ -81,6 +81,7 @@ func ParseSessionRequest(in api.SessionRequest, now time.Time) (session.Request,
 			return out, err
 		}
 	}
+	out.Attended = in.Attended != nil && *in.Attended
 	if in.SubjectRef != nil {
 		if n := utf8.RuneCountInString(*in.SubjectRef); n == 0 || n > 256 {
 			return bad("subject_ref", "subject_ref must have 1 to 256 characters")
@@ -297,6 +298,22 @@ func (s *Server) sendEvidence(w http.ResponseWriter, c access.Caller, e *command
 		s.Log.Error("the evidence could not be read completely", "request", c.Request, "error", err)
 		panic(http.ErrAbortHandler) // so that the client sees that the response is incomplete
 	}
+}
+
+func (s *Server) AttendSession(w http.ResponseWriter, r *http.Request, id api.SessionID, _ api.AttendSessionParams) {
+	s.handle(w, r, func(c access.Caller) error {
+		if err := requireNoBody(r); err != nil {
+			return err
+		}
+		if err := s.Sessions.Attend(r.Context(), c, id); err != nil {
+			return err
+		}
+		found, err := s.Sessions.Get(r.Context(), c, id)
+		if err != nil {
+			return err
+		}
+		return writeJSON(w, http.StatusOK, sessionResponse(found, s.responseOptionsFor(r)))
+	})
 }
 
 func (s *Server) SubmitSession(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.SubmitSessionParams) {

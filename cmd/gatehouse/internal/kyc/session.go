@@ -87,6 +87,25 @@ Example:
 			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runSessionPut },
 		},
 		{
+			Name: "session attend", Args: "SESSION", Online: true, Summary: "vouch that the customer is with your staff",
+			Manual: `
+States that the customer is with your staff, who see the selfie being taken. The
+decision then has the presence 'attended'. The statement is recorded in the audit log
+and cannot be withdrawn. Make it before the session is submitted, or create the
+session with --attended.
+
+Example:
+  gatehouse session attend ses_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					if err := cli.CheckArgs(args, "SESSION"); err != nil {
+						return err
+					}
+					return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) { return n.AttendSession(ctx, args[0]) }, describeSession)
+				}
+			},
+		},
+		{
 			Name: "session submit", Args: "SESSION", Online: true, Summary: "start the verification of the evidence",
 			Manual: `
 Submits the session and prints its state. With --wait, it first waits up to that time
@@ -162,6 +181,7 @@ type sessionFlags struct {
 	kind, subject                             string
 	metadata                                  map[string]string
 	expected                                  local.ExpectedFlags
+	attended                                  bool
 	key                                       *string
 }
 
@@ -184,6 +204,7 @@ func (s *sessionFlags) define(fs *flag.FlagSet) {
 		s.metadata[key] = value
 		return nil
 	})
+	fs.BoolVar(&s.attended, "attended", false, "vouch that the customer is with your staff, who see the selfie being taken")
 	s.expected.Define(fs)
 	s.key = cli.DefineIdempotencyKey(fs)
 }
@@ -219,6 +240,9 @@ func (s *sessionFlags) buildRequest(now time.Time) (r api.SessionRequest, err er
 	}
 	if s.subject != "" {
 		r.Subject = &s.subject
+	}
+	if s.attended {
+		r.Attended = &s.attended
 	}
 	if s.metadata != nil {
 		own := api.Metadata(s.metadata)

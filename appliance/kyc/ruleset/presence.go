@@ -1,0 +1,109 @@
+package ruleset
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/google/cel-go/common/types"
+
+	"gatehouse/engine"
+)
+
+// Names of the signals about whether the customer was there. Each is only present if it applies.
+const (
+	Challenge          = "presence.challenge"   // a try at the challenge was passed; unavailable if none was judged
+	ChallengePerson    = "presence.same_person" // the passed challenge shows the person of the selfie
+	Attended           = "presence.attended"    // staff vouch that the customer was with them
+	PresenceSufficient = "presence.sufficient"  // the presence reaches a minimum above PresencePhoto
+)
+
+// These are the levels of presence.
+const (
+	PresencePhoto     = "photo"
+	PresenceAttended  = "attended"
+	PresenceChallenge = "challenge"
+)
+
+// PresenceLevels returns the levels of presence, the weakest first.
+func PresenceLevels() []string { return []string{PresencePhoto, PresenceAttended, PresenceChallenge} }
+
+func presenceRank(level string) int { return max(0, slices.Index(PresenceLevels(), level)) }
+
+// IsPresenceSignal reports whether a signal is about the customer's presence.
+func IsPresenceSignal(name string) bool { return strings.HasPrefix(name, "presence.") }
+
+// Presence returns the strongest level of presence that the signals show.
+func Presence(signals []engine.Signal) string {
+	switch f := collectSignals(signals); {
+	case f.countPassed(Challenge, ChallengePerson) == 2:
+		return PresenceChallenge
+	case f.countPassed(Attended) == 1:
+		return PresenceAttended
+	}
+	return PresencePhoto
+}
+
+// Origin says how a session's evidence came in. The zero Origin needs no presence.
+type Origin struct {
+	Channel   string // of the consent
+	HasTicket bool
+}
+
+// MinimumPresence holds a tenant's lowest accepted level of presence for each consent channel. An empty level is the default.
+type MinimumPresence struct {
+	// CaptureLink applies to every session with a ticket, in addition to its channel's level. Only its default is
+	// PresenceChallenge, because programs of earlier releases can send nothing but photos.
+	CaptureLink string `json:"capture_link"`
+	Branch      string `json:"branch"`
+	Paper       string `json:"paper"`
+	Phone       string `json:"phone"`
+	Web         string `json:"web"`
+	App         string `json:"app"`
+}
+
+// Channels returns the levels by consent channel.
+func (m MinimumPresence) Channels() map[string]string {
+	return map[string]string{"branch": m.Branch, "paper": m.Paper, "phone": m.Phone, "web": m.Web, "app": m.App}
+}
+
+// RemoteChannelsWithPhoto returns the channels without staff present in which a photo is enough.
+func (m MinimumPresence) RemoteChannelsWithPhoto() []string {
+	return slices.DeleteFunc([]string{"web", "app", "phone"}, func(c string) bool { return presenceRank(m.Channels()[c]) > 0 })
+}
+
+// Apply returns the signals with PresenceSufficient as m has it, and not as the policy of a past decision did.
+func (m MinimumPresence) Apply(signals []engine.Signal, from Origin) []engine.Signal {
+	signals = slices.DeleteFunc(signals, func(s engine.Signal) bool { return s.Name == PresenceSufficient })
+	least := presenceRank(m.Channels()[from.Channel])
+	if from.HasTicket {
+		least = max(least, presenceRank(cmp.Or(m.CaptureLink, PresenceChallenge)))
+	}
+	if least == 0 {
+		return signals
+	}
+	s := boolSignal(PresenceSufficient, presenceRank(Presence(signals)) >= least)
+	s.Note = "the minimum is “" + PresenceLevels()[least] + "”"
+	return append(signals, s)
+}
+
+// downgradePresence turns into a review each rejection that a passed challenge would have prevented. It applies to
+// every set, because nobody knows how often honest customers fail the challenge.
+func (r *Rules) downgradePresence(ctx context.Context, held []Reason, signals []engine.Signal) []Reason {
+	for i, reason := range held {
+		at := slices.IndexFunc(r.rules, func(c compiledRule) bool { return c.ID == reason.Rule })
+		if reason.Outcome != Rejected || at < 0 {
+			continue
+		}
+		if holds, _, err := r.rules[at].program.ContextEval(ctx, r.variables(withPassedChallenge(signals))); err == nil && holds != types.True {
+			held[i] = r.newReason(explanation{Reason: reason.Code, Text: reason.Text, Escalate: reason.Escalate}, reason.Rule, reason.Signal, Review)
+		}
+	}
+	return held
+}
+
+func withPassedChallenge(signals []engine.Signal) []engine.Signal {
+	all := slices.DeleteFunc(slices.Clone(signals), func(s engine.Signal) bool { return IsPresenceSignal(s.Name) && s.Name != Attended })
+	return append(all, boolSignal(Challenge, true), boolSignal(ChallengePerson, true), boolSignal(PresenceSufficient, true))
+}
