@@ -15,6 +15,7 @@ func (r *Rules) FindRecentFeature(document []byte) string {
 		Chip, // which begins the names of all signals of the chip
 		MachineReadable, KnownLayout, Script, "driving_licence",
 		Sanctions, PEP, AdverseMedia, OwnList,
+		Challenge, ChallengePerson, Attended, PresenceSufficient,
 	} {
 		if bytes.Contains(document, []byte(signal)) {
 			return signal

@@ -300,7 +300,7 @@ func (s *Server) sendEvidence(w http.ResponseWriter, c access.Caller, e *command
 	}
 }
 
-func (s *Server) AttendSession(w http.ResponseWriter, r *http.Request, id api.SessionID, _ api.AttendSessionParams) {
+func (s *Server) AttendSession(w http.ResponseWriter, r *http.Request, id api.SessionID) {
 	s.handle(w, r, func(c access.Caller) error {
 		if err := requireNoBody(r); err != nil {
 			return err
