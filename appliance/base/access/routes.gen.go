@@ -96,6 +96,7 @@ func Routes() []Route {
 		{"recordConsent", "POST", "/v1/sessions/{session}/consent", []Role{Operator}, "consent.record", 0},
 		{"putChip", "PUT", "/v1/sessions/{session}/chip", []Role{Operator}, "session.evidence.add", Bulk},
 		{"getChip", "GET", "/v1/sessions/{session}/chip", []Role{Reviewer, Compliance}, "access.evidence", 0},
+		{"attendSession", "PUT", "/v1/sessions/{session}/attendance", []Role{Operator}, "liveness.attend", 0},
 		{"submitSession", "POST", "/v1/sessions/{session}/submit", []Role{Operator}, "session.submit", 0},
 		{"cancelSession", "POST", "/v1/sessions/{session}/cancel", []Role{Operator}, "session.cancel", 0},
 		{"streamSession", "GET", "/v1/sessions/{session}/events", []Role{Operator, Reviewer, Compliance}, "", 0},
