@@ -1166,7 +1166,7 @@ type Assurance struct {
 	// Example: visual
 	Document string `json:"document"`
 
-	// Presence What shows that the person was there. `none`: nothing, in a document check. `uploaded_photo`: a photograph that the client supplied, with passive liveness
+	// Presence What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo` (before version 3 `uploaded_photo`): a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check
 	//
 	// Example: uploaded_photo
 	Presence string `json:"presence"`
@@ -1703,6 +1703,25 @@ type Cases struct {
 
 	// Overdue Open cases of the desk that were not decided in time
 	Overdue int `json:"overdue"`
+}
+
+// ChallengeTry defines model for ChallengeTry.
+type ChallengeTry struct {
+	// Chain The last link of the hash chain over the nonce and all frames
+	Chain string `json:"chain"`
+
+	// Findings Why it was not passed, such as `wrong_movement`, `flat` or `too_late`
+	Findings *[]string `json:"findings,omitempty"`
+
+	// NoFlash The customer declined flashing colours
+	NoFlash *bool `json:"no_flash,omitempty"`
+
+	// Result `passed`, `failed`, or `interrupted` if it was not judged
+	Result    string    `json:"result"`
+	StartedAt time.Time `json:"started_at"`
+
+	// Steps The steps that were answered
+	Steps *[]string `json:"steps,omitempty"`
 }
 
 // Chip A stored reading of the document's chip
@@ -3373,6 +3392,9 @@ type ResendRequest struct {
 
 // Result The data read from the document and measured on the face. Similar faces and hits of screening lists are shown only to the roles reviewer and compliance, the former without people erased since.
 type Result struct {
+	// Challenge The tries at the challenge, oldest first. Only for the roles reviewer and compliance
+	Challenge *[]ChallengeTry `json:"challenge,omitempty"`
+
 	// Chip What was found of the document's chip. Only for the roles reviewer and compliance
 	Chip *ChipReport `json:"chip,omitempty"`
 
@@ -3786,7 +3808,10 @@ type SecurityReport struct {
 // Session defines model for Session.
 type Session struct {
 	// Attempt How often processing was started
-	Attempt     *int       `json:"attempt,omitempty"`
+	Attempt *int `json:"attempt,omitempty"`
+
+	// Attended Staff have vouched for the customer's presence
+	Attended    *bool      `json:"attended,omitempty"`
 	Audit       *LogHead   `json:"audit,omitempty"`
 	CancelledAt *time.Time `json:"cancelled_at,omitempty"`
 
@@ -3867,6 +3892,9 @@ type SessionPriority string
 
 // SessionRequest `consent` is required unless there is `capture`; the customer then consents on the capture page
 type SessionRequest struct {
+	// Attended `true`: you vouch that the customer is with your staff, who see the selfie being taken. The statement is audited, and gives the presence `attended`
+	Attended *bool `json:"attended,omitempty"`
+
 	// Capture Asks for a capture link
 	Capture *CaptureRequest `json:"capture,omitempty"`
 	Consent Consent         `json:"consent,omitempty,omitzero"`

@@ -361,6 +361,11 @@ func (c *Client) RecordConsent(ctx context.Context, key, session string, body ap
 	return doJSON[api.Session](ctx, c, r)
 }
 
+// AttendSession calls PUT /v1/sessions/{session}/attendance: Vouch that the customer is present.
+func (c *Client) AttendSession(ctx context.Context, session string) (*api.Session, error) {
+	return doJSON[api.Session](ctx, c, request{method: http.MethodPut, path: []string{"v1", "sessions", session, "attendance"}})
+}
+
 // CancelSession calls POST /v1/sessions/{session}/cancel: Cancel a session that waits for pictures.
 func (c *Client) CancelSession(ctx context.Context, session string) (*api.Session, error) {
 	return doJSON[api.Session](ctx, c, request{method: http.MethodPost, path: []string{"v1", "sessions", session, "cancel"}})

@@ -140,6 +140,8 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
 	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
+	v.done(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
+	v.done(state.NoSession, v.tenant, commands.Type_ATTEND, &commands.Attend{Session: "ses_none"})
 	v.done(state.Malformed, v.tenant, commands.Type_PROPOSE_TRUST, &commands.ProposeTrust{})
 	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_TRUST, &commands.SettleTrust{})
 	v.done(state.Malformed, v.tenant, commands.Type_RECORD_TRIAL, &commands.RecordTrial{})

@@ -96,7 +96,13 @@ func (r *Rules) downgradePresence(ctx context.Context, held []Reason, signals []
 		if reason.Outcome != Rejected || at < 0 {
 			continue
 		}
-		if holds, _, err := r.rules[at].program.ContextEval(ctx, r.variables(withPassedChallenge(signals))); err == nil && holds != types.True {
+		stillHolds := func(by *Rules) bool {
+			result, _, err := r.rules[at].program.ContextEval(ctx, by.variables(withPassedChallenge(signals)))
+			return err == nil && result == types.True
+		}
+		plain := *r // as addUnexcused evaluates it
+		plain.absent = nil
+		if !stillHolds(r) && !stillHolds(&plain) {
 			held[i] = r.newReason(explanation{Reason: reason.Code, Text: reason.Text, Escalate: reason.Escalate}, reason.Rule, reason.Signal, Review)
 		}
 	}

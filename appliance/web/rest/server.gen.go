@@ -356,6 +356,9 @@ type ServerInterface interface {
 	// GetSession State, signals and decision
 	// (GET /v1/sessions/{session})
 	GetSession(w http.ResponseWriter, r *http.Request, session SessionID, params GetSessionParams)
+	// AttendSession Vouch that the customer is present
+	// (PUT /v1/sessions/{session}/attendance)
+	AttendSession(w http.ResponseWriter, r *http.Request, session SessionID)
 	// CancelSession Cancel a session that waits for pictures
 	// (POST /v1/sessions/{session}/cancel)
 	CancelSession(w http.ResponseWriter, r *http.Request, session SessionID)
@@ -4621,6 +4624,32 @@ func (siw *ServerInterfaceWrapper) GetSession(w http.ResponseWriter, r *http.Req
 	handler.ServeHTTP(w, r)
 }
 
+// AttendSession operation middleware
+func (siw *ServerInterfaceWrapper) AttendSession(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "session" -------------
+	var session SessionID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "session", r.PathValue("session"), &session, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "session", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.AttendSession(w, r, session)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // CancelSession operation middleware
 func (siw *ServerInterfaceWrapper) CancelSession(w http.ResponseWriter, r *http.Request) {
 
@@ -6916,6 +6945,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions", wrapper.ListSessions)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions", wrapper.CreateSession)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}", wrapper.GetSession)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/sessions/{session}/attendance", wrapper.AttendSession)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/cancel", wrapper.CancelSession)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/sessions/{session}/capture-link", wrapper.IssueCaptureLink)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/sessions/{session}/chip", wrapper.GetChip)
