@@ -166,6 +166,9 @@ func TestJudge(t *testing.T) {
 	}{
 		{"a slow phone", left, few, ""},
 		{"large frames", left, edit(few, func(_ int, data []byte) []byte { return s.encode(s.decode(data).Resize(1280, 960).Image(), 80) }), ""},
+		{"a jolt", left, replace(9, 10, func(i int) []byte {
+			return s.encode(s.decode(turn[i].JPEG).Extract(640, 480, picture.Affine(1, 0, 70, 0, 1, 40), picture.Replicate).Image(), 85)
+		}), ""},
 		{"a bystander", left, beside(0.4), ""},
 		{"a companion", left, beside(0.85), challenge.SeveralPeople},
 		{"the other way", challenge.Movement(challenge.TurnRight), turn, challenge.WrongMovement},

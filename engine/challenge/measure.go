@@ -2,13 +2,11 @@ package challenge
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"gatehouse/engine"
 	"gatehouse/engine/face"
-	"gatehouse/engine/picture"
 )
 
 // Observation is what Measure saw in one step. It holds biometric data, so it must be stored encrypted.
@@ -34,14 +32,6 @@ type Observation struct {
 // The detector takes most of the time, so it searches only this many frames of a step. Nothing moves in the colour step.
 const searchedInMovement, searchedInColours = 8, 5
 
-// sighting is a frame that shows a face.
-type sighting struct {
-	index   int // among the step's frames
-	picture *picture.Picture
-	face    face.Face
-	pose    Pose
-}
-
 // Measure measures the frames of a step. Whatever they show is no error, so that the sender learns nothing from one.
 // Error: ErrFrames.
 func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (Observation, error) {
@@ -61,7 +51,8 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 		o.TimesMS = append(o.TimesMS, f.At.Milliseconds())
 	}
 	o.Repeated, o.Opening = findRepeats(pictures)
-	seen, err := findFaces(ctx, e.Faces, pictures, o.TimesMS, searched)
+	t := tracker{faces: e.Faces, pictures: pictures, timesMS: o.TimesMS}
+	seen, err := t.track(ctx, searched)
 	if err != nil {
 		return Observation{}, err
 	}
@@ -87,40 +78,6 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 		return Observation{}, fmt.Errorf("computing templates: %w", err)
 	}
 	return o, nil
-}
-
-// findFaces searches count evenly spread frames, including the first and the last, and follows the face through the
-// frames between two finds.
-func findFaces(ctx context.Context, faces *face.Analyser, pictures []*picture.Picture, timesMS []int64, count int) ([]sighting, error) {
-	var seen []sighting
-	add := func(i int, f face.Face, second float64) {
-		if pose, ok := estimatePose(&f); ok {
-			pose.AtMS, pose.Second = timesMS[i], round(second)
-			seen = append(seen, sighting{i, pictures[i], f, pose})
-		}
-	}
-	var before *face.Face
-	var from int
-	for n := range count {
-		to := n * (len(pictures) - 1) / (count - 1)
-		found, second, err := faces.DetectInFrame(ctx, pictures[to])
-		if errors.Is(err, face.ErrNoFace) {
-			before = nil
-			continue
-		} else if err != nil {
-			return nil, fmt.Errorf("searching frame %d: %w", to+1, err)
-		}
-		for i := from + 1; before != nil && i < to; i++ {
-			f, err := faces.FollowInFrame(ctx, pictures[i], before, &found, float64(i-from)/float64(to-from))
-			if err != nil {
-				return nil, fmt.Errorf("following the face in frame %d: %w", i+1, err)
-			}
-			add(i, f, 0)
-		}
-		add(to, found, second)
-		before, from = &found, to
-	}
-	return seen, nil
 }
 
 // Limits of the frames' times, in milliseconds.
