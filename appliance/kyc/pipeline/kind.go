@@ -58,7 +58,7 @@ func hasLostFace(err error) bool {
 // that it can never link two customers.
 func inScope(row *command.Session, found measurement.SearchResult) *measurement.SearchResult {
 	if state.IsReauthentication(row) {
-		found.Subjects, found.Applicants = measurement.ListResult{Candidates: []measurement.Candidate{}}, nil
+		found.Subjects, found.Applicants = measurement.ListResult{Engine: found.Subjects.Engine, Candidates: []measurement.Candidate{}}, nil
 		found.Documents, found.MaxDocuments = 0, 0
 	}
 	return &found

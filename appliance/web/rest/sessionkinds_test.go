@@ -41,8 +41,8 @@ func TestReauthentication(t *testing.T) {
 	wantFields(t, staff.Do(t, "GET", "/v1/sessions/"+ok.Text(t, "id")+"/result", nil, purpose).Want(t, 200), "kind", "reauthentication")
 	wantFields(t, again(p.Stranger), "state", "rejected")
 	wantFields(t, again(p.Selfie), "state", "collecting") // the stored picture itself
-	if f := search(t, staff, p.Stranger); f.Subjects.Compared != 1 || f.Applicants.Compared != 0 {
-		t.Errorf("a face was enrolled: %+v", f)
+	if f, log := search(t, staff, p.Stranger), appliancetest.Counts(home.Leaves(t)); f.Subjects.Compared != 1 || log["template.enrol"] != 1 {
+		t.Errorf("another face was enrolled: %+v, %v", f, log)
 	}
 
 	staff.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", "fraud", "session", first.Text(t, "id"))).Want(t, 201)
