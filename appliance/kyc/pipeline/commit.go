@@ -107,7 +107,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if cmd.Identity, err = screening.SealIdentities(u, row.Id, identities...); err != nil {
 		return err
 	}
-	if cmd.Identity != nil || came == state.Approved {
+	if cmd.Identity != nil || came == state.Approved && !state.IsReauthentication(row) { // which has no name to screen
 		cmd.Screened = r.Screening.Versions()
 	}
 	switch {
