@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"sync"
 	"testing"
 	"time"
@@ -139,5 +140,15 @@ func TestCloseEndsAcceptThatWaits(t *testing.T) {
 		}
 	case <-time.After(5 * time.Minute):
 		t.Fatal("Accept waits for ever")
+	}
+}
+
+func TestProxyHasNoShare(t *testing.T) {
+	b := newLimitListener(nil, 8, 1)
+	b.exempt = []netip.Prefix{netip.MustParsePrefix("127.0.0.2/32")}
+	for address, want := range map[string]bool{"127.0.0.2": true, "127.0.0.3": false} {
+		if b.acquire(address); b.acquire(address) != want {
+			t.Errorf("a second connection from %s: want %v", address, want)
+		}
 	}
 }

@@ -1,0 +1,157 @@
+package capture_test
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/testwait"
+)
+
+// hasProblem matches the page's alert unless it is hidden.
+const hasProblem = `id="problem"[^>]*(autofocus)`
+
+func (l *link) started(t *testing.T, browser *appliancetest.Device) *appliancetest.Response {
+	t.Helper()
+	wantPage(t, browser.Do(t, "GET", l.url, nil), 200, "start")
+	return wantPage(t, browser.Do(t, "POST", l.url, fields("lang=en")), 200, "consent")
+}
+
+func TestJourneyWithoutScript(t *testing.T) {
+	n := shared.Node(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	preview := newDevice(t, n)
+	preview.Do(t, "HEAD", l.url, nil).Want(t, 200)
+	wantPage(t, preview.Do(t, "GET", l.url, nil), 200, "start")
+	wantPage(t, preview.Do(t, "POST", l.url, fields("lang=en")), 401, "no_cookie")
+
+	version := find(t, l.started(t, browser), `name="version" value="([^"]+)"`)
+	post := func(path string, body *appliancetest.Body) *appliancetest.Response {
+		return browser.Do(t, "POST", l.path()+path, body, "Sec-Fetch-Site: same-origin", "Origin: null")
+	}
+	find(t, wantPage(t, post("/evidence/selfie", file(t, approved(t))), 409, "consent"), hasProblem)
+	find(t, wantPage(t, post("/consent", fields("version="+version)), 400, "consent"), hasProblem)
+	wantPage(t, post("/consent", fields("agree=yes&version="+version)), 200, "document_front")
+	find(t, wantPage(t, post("/evidence/document_front", file(t, nil)), 400, "document_front"), hasProblem)
+	find(t, wantPage(t, post("/evidence/document_front", file(t, []byte(strings.Repeat("text ", 200_000)))), 422, "document_front"), hasProblem)
+	wantPage(t, browser.Do(t, "GET", l.path()+"/evidence/document_front", nil), 200, "document_front") // a reload of that page
+	wantPage(t, post("/evidence/document_front", file(t, approved(t))), 200, "document_back")
+	wantPage(t, browser.Do(t, "GET", l.path()+"?step=selfie", nil), 200, "document_back")
+	wantPage(t, post("/skip/document_back", nil), 200, "selfie")
+	wantPage(t, browser.Do(t, "GET", l.path()+"?step=document_front", nil), 200, "document_front")
+	wantPage(t, browser.Do(t, "GET", l.path()+"?show=help", nil), 200, "help")
+	wantPage(t, browser.Do(t, "GET", l.path()+"?show=done", nil), 200, "selfie")
+	wantPage(t, post("/staff", nil), 200, "staff_asked")
+	wantPage(t, post("/resume", nil), 200, "selfie")
+	find(t, wantPage(t, post("/evidence/selfie", file(t, appliancetest.Outcome(t, "selfie.blurred"))), 200, "selfie"), hasProblem)
+	wantPage(t, post("/evidence/selfie", file(t, approved(t))), 200, "challenge")
+	post("/skip/challenge", nil).Want(t, 200)
+	post("/submit", nil).Want(t, 200) // a second tab
+	if got := l.outcome(t); got != "review" {
+		t.Errorf("a session without the challenge is %s", got)
+	}
+	wantPage(t, browser.Do(t, "GET", l.url, nil), 200, "done")
+
+	metrics := string(n.Home.Key(t, access.Monitor).Do(t, "GET", "/metrics", nil).Want(t, 200).Body)
+	for _, want := range []string{`route="POST /capture/start/{ticket}"`, `gatehouse_capture_refused_total{code="not_a_picture"}`} {
+		if !strings.Contains(metrics, want) {
+			t.Errorf("the metrics lack %s", want)
+		}
+	}
+	token := browser.HTTP.Jar.Cookies(browser.Request(t, "GET", l.path(), nil).URL)[0].Value
+	for _, secret := range []string{l.ticket(), token} {
+		if proof := secret[len(secret)-24:]; strings.Contains(metrics+n.Log(), proof) {
+			t.Errorf("the log or the metrics contain %s", secret)
+		}
+	}
+}
+
+func TestLinkWorksInOneBrowser(t *testing.T) {
+	n := shared.Node(t)
+	l, browser, other := newLink(t, n), newBrowser(t, n), newBrowser(t, n)
+	wantPage(t, other.Do(t, "GET", l.url, nil), 200, "start")
+	l.started(t, browser)
+	wantPage(t, browser.Do(t, "POST", l.url, fields("lang=en")), 200, "consent") // a double tap
+	wantPage(t, other.Do(t, "POST", l.url, fields("lang=en")), 409, "used")
+	wantPage(t, other.Do(t, "GET", l.path(), nil), 401, "no_cookie")
+	wantPage(t, other.Do(t, "GET", l.url+"x", nil), 404, "expired")
+
+	second := linkOf(t, n, l.branch)
+	second.started(t, browser)
+	wantPage(t, browser.Do(t, "GET", l.path(), nil), 200, "consent")
+
+	moved := &link{url: find(t, wantPage(t, browser.Do(t, "POST", l.path()+"/move", nil), 200, "device"), `id="link" value="([^"]+)"`)}
+	moved.started(t, other)
+	wantPage(t, browser.Do(t, "GET", l.path(), nil), 410, "moved")
+	wantPage(t, browser.Do(t, "GET", second.path(), nil), 200, "consent")
+}
+
+func TestLanguageSticks(t *testing.T) {
+	n := shared.Node(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	for _, c := range [][2]string{{"", "fr"}, {"?lang=ar", "ar"}, {"", "ar"}, {"?lang=%3Cb%3E", "ar"}} {
+		if got := find(t, browser.Do(t, "GET", l.url+c[0], nil, "Accept-Language: fr-CH"), `<html lang="(\w+)"`); got != c[1] {
+			t.Errorf("%q: the page is in %s, want %s", c[0], got, c[1])
+		}
+	}
+}
+
+func TestFormsOfOtherSitesAreRefused(t *testing.T) {
+	n := shared.Node(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	l.started(t, browser)
+	for header, status := range map[string]int{
+		"Sec-Fetch-Site: cross-site": 403, "Sec-Fetch-Site: same-site": 403, "Origin: https://other.example": 403,
+		"Origin: null": 200, "Origin: " + browser.Origin: 200,
+	} {
+		if a := browser.Do(t, "POST", l.path()+"/extend", nil, header); a.Status != status {
+			t.Errorf("%s: status %d, want %d", header, a.Status, status)
+		}
+	}
+}
+
+func TestHeadersAndAssets(t *testing.T) {
+	n := shared.Node(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	page := browser.Do(t, "GET", l.url, nil)
+	for name, want := range map[string]string{"Content-Security-Policy": "require-trusted-types-for 'script'", "Referrer-Policy": "no-referrer",
+		"Permissions-Policy": "camera=(self)", "Cache-Control": "no-store", "Set-Cookie": "HttpOnly; Secure; SameSite=Lax"} {
+		if got := page.Header.Get(name); !strings.Contains(got, want) {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+	app := l.atChallenge(t)
+	browser.HTTP.Jar.SetCookies(browser.Request(t, "GET", "/", nil).URL, []*http.Cookie{{Name: "__Secure-capture-token", Value: app.Token}})
+	page = wantPage(t, browser.Do(t, "GET", l.path(), nil), 200, "challenge")
+	total := len(page.Body)
+	for _, pattern := range []string{`stylesheet" href="([^"]+)"`, `module" src="([^"]+)"`, `data-worker="([^"]+)"`, `data-model="([^"]+)"`} {
+		url := find(t, page, pattern)
+		plain := app.Do(t, "GET", url, nil, "Accept-Encoding: gzip;q=0").Want(t, 200)
+		packed := app.Do(t, "GET", url, nil, "Accept-Encoding: br, gzip").Want(t, 200)
+		if packed.Header.Get("Content-Encoding") != "gzip" || len(packed.Body) >= len(plain.Body) || !strings.Contains(plain.Header.Get("Cache-Control"), "immutable") {
+			t.Errorf("%s: %v, %v", url, plain.Header, packed.Header)
+		}
+		total += len(packed.Body)
+	}
+	if total > 1_500_000 {
+		t.Errorf("the page loads %d bytes", total)
+	}
+	wantCode(t, app.Do(t, "GET", "/capture/assets/detector-0.onnx", nil), 404, "not_found")
+}
+
+func TestSealedNodeOffersAnotherTry(t *testing.T) {
+	n := appliancetest.Start(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	l.started(t, browser)
+	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+	page := wantPage(t, browser.Do(t, "POST", l.path()+"/evidence/selfie", file(t, approved(t))), 503, "unavailable")
+	browser.Do(t, "GET", find(t, page, `stylesheet" href="([^"]+)"`), nil).Want(t, 200)
+	browser.Do(t, "GET", "/capture/ready", nil).Want(t, 503)
+
+	n.Restart(t, nil)
+	browser.Origin = newDevice(t, n).Origin
+	testwait.Until(t, func() bool { return browser.Do(t, "GET", "/capture/ready", nil).Status == 200 }, n.Log)
+	wantPage(t, browser.Do(t, "GET", find(t, page, `id="retry"[^>]* href="([^"]+)"`), nil), 200, "consent")
+}
