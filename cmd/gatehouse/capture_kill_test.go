@@ -41,8 +41,8 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 		}
 		return a
 	}
-	device.Token = send("POST", "/v1/tenants", appliancetest.JSON(`{"name":"Test","test":"specimens"}`)).Text(t, "api_key")
-	branch := send("POST", "/v1/clients", appliancetest.JSON(`{"name":"Branch","roles":["operator"]}`)).Text(t, "api_key")
+	device.Token = send("POST", "/v1/tenants", appliancetest.JSON(`{"organisation":"Test","name":"Admin","test":"specimens"}`)).Text(t, "key")
+	branch := send("POST", "/v1/clients", appliancetest.JSON(`{"name":"Branch","roles":["operator"]}`)).Text(t, "key")
 	device.Token = branch
 	_, ticket, _ := strings.Cut(send("POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Text(t, "capture_link.url"), "/start/")
 	device.Token = ""
@@ -55,13 +55,13 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	}
 	a := send("POST", at+"/challenge/steps", appliancetest.ChallengeStep(t, send("POST", at+"/challenge", nil), picture, 6))
 
-	victim := c.leader()
-	r := device.Request(t, "POST", victim.Address+at+"/challenge/steps", appliancetest.ChallengeStep(t, a, picture, 6))
-	r.Body, r.GetBody = io.NopCloser(io.MultiReader(io.LimitReader(r.Body, r.ContentLength/2), killingReader{victim})), nil
+	c.led(first)
+	r := device.Request(t, "POST", first.Address+at+"/challenge/steps", appliancetest.ChallengeStep(t, a, picture, 6))
+	r.Body, r.GetBody = io.NopCloser(io.MultiReader(io.LimitReader(r.Body, r.ContentLength/2), killingReader{first})), nil
 	if _, err := device.HTTP.Do(r); err == nil {
 		t.Fatal("a killed node has answered")
 	}
-	victim.Node = nil
+	first.Node = nil
 
 	for a.Text(t, "state") != "finished" {
 		if a.Text(t, "state") == "try_again" { // the election made the step late
@@ -72,7 +72,7 @@ func TestCaptureSurvivesAKilledNode(t *testing.T) {
 	}
 	send("POST", at+"/submit", nil)
 	send("POST", at+"/submit", nil)
-	testwait.Until(t, func() bool { return send("GET", at, nil).Text(t, "step") == "done" })
+	testwait.Until(t, func() bool { a = send("GET", at, nil); return a.Text(t, "step") == "done" }, func() string { return string(a.Body) })
 	device.Token = branch
 	if a = send("GET", "/v1/sessions/"+start.Text(t, "session"), nil); a.Text(t, "state") != "approved" {
 		t.Errorf("%s", a.Body)
