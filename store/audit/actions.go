@@ -184,7 +184,7 @@ const (
 	SessionFail          Action = "session.fail"
 	SessionLinkIssue     Action = "session.link.issue"
 	SessionLinkRedeem    Action = "session.link.redeem"
-	SessionNoBack        Action = "session.no_back"
+	SessionNoBack        Action = "session.back.skip"
 	SessionReassign      Action = "session.reassign"
 	SessionRetry         Action = "session.retry"
 	SessionReturn        Action = "session.return"
