@@ -41,6 +41,8 @@ var mayImport = map[string][]string{
 	"engine/enginetest": {"engine"},
 	"ui/document":       {"", "ui/printable"}, // the fonts are among the embedded files
 
+	"ui/chromium/tabtest": {"ui", "store"},
+
 	"cmd/gatehouse": {"", "appliance", "installer", "engine", "store"},
 	"cmd/assets":    {"engine"},             // writes the packs that the engine reads
 	"cmd/release":   {"", "installer"},      // builds the release bundles
@@ -51,7 +53,7 @@ var mayImport = map[string][]string{
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
 var testOnly = []string{"engine/enginetest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest", "store/earlier",
-	"store/backup/s3test", "store/testport", "store/testwait", "appliance/kyc/kyctest"}
+	"store/backup/s3test", "store/testport", "store/testwait", "appliance/kyc/kyctest", "ui/chromium/tabtest"}
 
 type listedPackage struct {
 	ImportPath, Name, Doc string
