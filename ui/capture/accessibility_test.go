@@ -63,8 +63,11 @@ func TestEveryStateIsAccessible(t *testing.T) {
 	for _, state := range States() {
 		views[string(state)] = fullView(state)
 	}
-	// These share their template with another state. Each shows a variation instead.
-	views["used"].Language, views["moved"].Language, views["cancelled"].Brand = "ar", "de", Brand{}
+	// States that share their markup with another are left out, or show a variation.
+	for _, state := range []State{Used, Moved, Cancelled} {
+		delete(views, string(state))
+	}
+	views["expired"].Brand = Brand{}
 	views["no_cookie"].Brand.Colour = "#ffd500"
 	views["document_back"].Language, views["document_back"].Advice = "de", "Bitte fotografieren Sie auch die Rückseite Ihrer Karte."
 	views["qr"], views["terms"], views["arabic"] = fullView(Device), fullView(Consent), fullView(Challenge)

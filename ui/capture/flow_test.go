@@ -175,7 +175,8 @@ func TestNothingFlashesAgainstTheCustomersChoice(t *testing.T) {
 	b.See("#stop:focus")
 	b.Shot("flash")
 	b.Do(chromium.Press("Escape"))
-	b.Until(`document.querySelector("#flash").hidden && document.querySelector("#begin:focus")`)
+	b.Until(`document.querySelector("#flash").hidden && document.querySelector("#title:focus")`)
+	b.See("#begin")
 	s.show(b, fullView(Challenge))
 	b.See("#no-flash:checked")
 }

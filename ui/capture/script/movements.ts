@@ -62,6 +62,8 @@ export function runChallengeStep(): void {
     stage.enter("running");
     view.progress(0);
     lead.textContent = text("status.in_oval");
+    element(".heading").classList.add("steady");
+    element(".heading").scrollIntoView({ block: "nearest" }); // on a small screen the button is far below
     const options = { url: begin.dataset.url ?? "", noFlash: noFlash.checked, detector: stage.detector, view, signal };
     const outcome = await runChallenge(stage.camera, options).catch(() => null);
     if (signal.aborted) return;
