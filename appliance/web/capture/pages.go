@@ -23,7 +23,7 @@ func (v *visit) sendPage(status int, page *ui.View) error {
 
 // newPage returns a page with a tenant's branding. at is the link or the session that it belongs to.
 func (v *visit) newPage(s ui.State, b *tickets.Branding, at string) *ui.View {
-	page := &ui.View{State: s, Root: v.root + "/", Language: v.language(), Links: ui.Links{Page: at},
+	page := &ui.View{State: s, Root: v.root + "/", Language: v.language(), Links: ui.Links{Page: at, Return: b.ReturnURL},
 		Brand: ui.Brand{Name: b.Name, Colour: b.Colour, Contact: b.Help}}
 	if len(b.Logo) > 0 {
 		page.Brand.Logo = at + "/logo"
@@ -50,14 +50,15 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	at := v.sessionPath(p.Session)
 	page := v.newPage(stateOfStep(p.Step), p.Branding, at)
 	describeKind(page, p.Kind)
-	page.Links.Extend = at + "/extend"
+	page.Links.Extend, page.IsTest = at+"/extend", p.Test
 	switch p.Step {
 	case tickets.StepChecking, tickets.StepDone:
 		return page
 	case tickets.StepStaff:
 		page.Links.Resume = at + "/resume"
 	case tickets.StepConsent:
-		page.Links.Consent, page.Terms = at+"/consent", ui.Terms{Text: p.Branding.Consent.Text, Version: p.Branding.Consent.Version}
+		consent := p.Branding.Consent
+		page.Links.Consent, page.Terms = at+"/consent", ui.Terms{Text: consent.Text, Language: consent.Language, Version: consent.Version}
 	default:
 		v.describeCapture(page, p, earlier)
 	}
