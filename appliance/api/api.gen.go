@@ -1498,7 +1498,7 @@ type CaptureProgress struct {
 	// StartedAt When the newest link was used. Absent until then
 	StartedAt *time.Time `json:"started_at,omitempty"`
 
-	// Step `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff
+	// Step `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff. `done` means that the session has ended, in whatever state
 	Step CaptureStep `json:"step"`
 }
 
@@ -1508,7 +1508,7 @@ type CaptureRequest struct {
 	ExpiresIn *int `json:"expires_in,omitempty"`
 }
 
-// CaptureStep `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff
+// CaptureStep `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff. `done` means that the session has ended, in whatever state
 type CaptureStep string
 
 // Case defines model for Case.

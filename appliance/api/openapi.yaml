@@ -5330,7 +5330,7 @@ components:
         encryption_key: {type: string, description: "The session's P-256 public key, uncompressed and in base64, to which the bank's app may encrypt its uploads"}
     CaptureStep:
       type: string
-      description: "`submit` includes the challenge. `staff` means that the customer has stopped and asks for staff"
+      description: "`submit` includes the challenge. `staff` means that the customer has stopped and asks for staff. `done` means that the session has ended, in whatever state"
       enum: [consent, document_front, document_back, selfie, submit, checking, done, staff]
     CaptureProgress:
       type: object

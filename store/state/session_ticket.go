@@ -95,7 +95,6 @@ func (a *applier) issueLink(p *command.IssueLink) error {
 	if t := s.Ticket; a.Actor.GetType() != ActorCustomer {
 		t.Holder, t.HolderUntilNs, t.Claim, t.StaffAskedNs = "", 0, nil, 0
 	}
-	a.answer.Id = p.Link // a repeated request must get this link, not a later one
 	return a.saveTicket(s, was)
 }
 

@@ -122,8 +122,10 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 		return nil, err
 	}
 	r := &sessionExport{Session: row.Id, Created: time.Unix(0, row.CreatedNs).UTC(), Kind: row.Kind, State: row.State,
-		row: row, evidence: map[string]*command.Evidence{},
-		Consent: consent{row.Consent.GetTextVersion(), time.Unix(0, row.Consent.GetGivenAtNs()).UTC(), row.Consent.GetChannel()}}
+		row: row, evidence: map[string]*command.Evidence{}}
+	if c := row.Consent; c != nil {
+		r.Consent = consent{c.TextVersion, time.Unix(0, c.GivenAtNs).UTC(), c.Channel}
+	}
 	u, _, err := s.store.Subject(tenant, row.Subject)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,30 @@
+package capture
+
+import (
+	"testing"
+
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/ruleset/customer"
+)
+
+func TestConsentLanguage(t *testing.T) {
+	texts, err := customer.Read()
+	if err != nil {
+		t.Fatal(err)
+	}
+	seen := map[string]bool{}
+	for _, tag := range texts.Tags() {
+		seen[consentIn(nil, tag).Text] = true
+	}
+	if len(seen) != len(texts.Tags()) {
+		t.Errorf("%d built-in texts for the languages %v", len(seen), texts.Tags())
+	}
+	own := map[string]policy.ConsentText{"fr": {Version: "f", Text: "Oui"}, "de": {Version: "d", Text: "Ja"}}
+	if got := consentIn(own, "ar"); got != (Consent{"de", "d", "Ja"}) {
+		t.Errorf("without English: %v", got)
+	}
+	own["en"] = policy.ConsentText{Version: "e", Text: "Yes"}
+	if other, french := consentIn(own, "ar"), consentIn(own, "fr"); other.Version != "e" || french.Version != "f" {
+		t.Errorf("%v, %v", other, french)
+	}
+}

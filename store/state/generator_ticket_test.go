@@ -1,0 +1,30 @@
+package state_test
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// ticketMove issues a capture link and has a customer use it, who is sometimes not its holder.
+func (g *generator) ticketMove() {
+	s := g.pick(state.Created, state.Collecting)
+	link := s.Ticket.GetLink()
+	asCustomer := func(typ command.Type, payload proto.Message) {
+		c := g.command(typ, "ten_a", payload)
+		c.Actor = &command.Actor{Type: state.ActorCustomer, Id: oneOf(g, link, link, link, "other"), Authn: "ticket"}
+		g.step(c)
+	}
+	if link == "" || g.oneIn(2) {
+		link = g.name("link")
+		until := g.now + int64(oneOf(g, time.Minute, time.Hour, 24*time.Hour))
+		g.step(g.command(command.Type_ISSUE_LINK, "ten_a", &command.IssueLink{Session: s.Id, Link: link, UntilNs: until}))
+	}
+	asCustomer(command.Type_REDEEM_LINK, &command.RedeemLink{Session: s.Id, Link: link, Claim: hash(link)})
+	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, Consent: &command.Consent{TextVersion: "1", Channel: "web"}})
+	asCustomer(command.Type_CHANGE_TICKET, &command.ChangeTicket{Session: s.Id, NoBack: g.oneIn(3), AskStaff: g.oneIn(2), Resume: g.oneIn(2)})
+	asCustomer(command.Type_EXTEND_TICKET, &command.ExtendTicket{Session: s.Id})
+}
