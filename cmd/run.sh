@@ -92,6 +92,11 @@ elif [ ! -f "$dir/filled" ]; then
 	echo "An earlier run was interrupted, so some cases are missing. To get them, delete $dir and run this again."
 fi
 
+if [ -f "$dir/online.json" ]; then
+	./gatehouse session create --profile "$dir/online.json" --capture --expires-in 24h --json >"$dir/capture.json"
+	printf '\nTo be the customer, with your own camera and document, open this capture link:\n\n  %s\n' "$(value url "$dir/capture.json")"
+fi
+
 [ -z "${ONCE:-}" ] || exit 0
 cat <<END
 

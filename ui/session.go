@@ -4,6 +4,7 @@ import "time"
 
 // Session is the page of one verification.
 type Session struct {
+	HasLink           bool // the customer was sent a capture link
 	ID, Customer      string
 	Name, Reference   string
 	Status            Status

@@ -14,18 +14,24 @@ type FileField struct {
 	TriesLeft          int
 }
 
-// NewVerification is the form with which staff upload a customer's pictures.
+// ConsentForm holds the fields with which staff record a consent.
+type ConsentForm struct {
+	Consent, Version, Channel, When, Day FormValue
+	Channels                             []Option
+}
+
+// NewVerification is the form with which staff upload a customer's pictures, or send the customer a link.
 type NewVerification struct {
 	Form
 	Kind                                   SessionKind
 	Kinds                                  []Option
 	Reference, ExpectedName, ExpectedBirth FormValue
-	Consent, Version, Channel, When, Day   FormValue
-	Channels                               []Option
-	Files                                  []FileField
-	Chip                                   FileField
-	Attended                               FormValue
-	Formats                                string
+	ConsentForm
+	Lives    []Option // how long a link may be valid; if set, the form sends a link in place of files
+	Files    []FileField
+	Chip     FileField
+	Attended FormValue
+	Formats  string
 }
 
 func (*NewVerification) template() string { return "verification" }
@@ -44,8 +50,31 @@ type Progress struct {
 	Files                []FileField // those that the session waits for
 	Formats              string
 	Expires              time.Time
-	Seen                 string    // the revision of the evidence that the form was made for
-	Attended             FormValue // has no name if the statement cannot be made
+	Seen                 string       // the revision of the evidence that the form was made for
+	Attended             FormValue    // has no name if the statement cannot be made
+	Consent              *ConsentForm // set if the customer has not consented yet
+	MayWaive             bool         // unusable pictures can be left to a reviewer
+	Capture              *Capture
+	Lives                []Option // how long a new link may be valid; empty unless the user may issue one
+	HadLink              bool
+}
+
+// Capture is the progress of a customer who was sent a link.
+type Capture struct {
+	Steps        []CaptureStep
+	Active       bool // the customer's browser can still go on
+	AsksForStaff bool
+	Asked        time.Time
+	URL          string // empty unless the link can be used, and the user may see it
+	Code         string // the URL's QR code, as an SVG path
+	Size         int
+	Expires      time.Time
+}
+
+// CaptureStep is one step of a customer.
+type CaptureStep struct {
+	Text          string
+	Done, Skipped bool
 }
 
 func (*Progress) template() string { return "progress" }

@@ -176,6 +176,7 @@ const (
 	SealUnseal       Action = "seal.unseal"
 	SealUnsealFailed Action = "seal.unseal.failed"
 
+	SessionBackSkip      Action = "session.back.skip"
 	SessionCancel        Action = "session.cancel"
 	SessionCreate        Action = "session.create"
 	SessionEvidenceAdd   Action = "session.evidence.add"
@@ -184,7 +185,6 @@ const (
 	SessionFail          Action = "session.fail"
 	SessionLinkIssue     Action = "session.link.issue"
 	SessionLinkRedeem    Action = "session.link.redeem"
-	SessionNoBack        Action = "session.back.skip"
 	SessionReassign      Action = "session.reassign"
 	SessionRetry         Action = "session.retry"
 	SessionReturn        Action = "session.return"
@@ -375,6 +375,7 @@ var actionDescriptions = []actionDescription{
 	{action: SealSlotRemove, text: "a way to unseal was removed"},
 	{action: SealUnseal, text: "a node was unsealed"},
 	{action: SealUnsealFailed, text: "a node could not be unsealed"},
+	{action: SessionBackSkip, text: "a customer said that the document has no back", since: 5},
 	{action: SessionCancel, text: "a verification was cancelled"},
 	{action: SessionCreate, text: "a verification was started"},
 	{action: SessionEvidenceAdd, text: "evidence was added to a verification"},
@@ -383,7 +384,6 @@ var actionDescriptions = []actionDescription{
 	{action: SessionFail, text: "a verification ended without a decision"},
 	{action: SessionLinkIssue, text: "a capture link was issued", since: 5},
 	{action: SessionLinkRedeem, text: "a customer began to use a capture link", since: 5},
-	{action: SessionNoBack, text: "a customer said that the document has no back", since: 5},
 	{action: SessionReassign, text: "a verification that had not failed was reassigned to another node"},
 	{action: SessionRetry, text: "a verification was given to another worker"},
 	{action: SessionReturn, text: "a verification waits for better evidence"},

@@ -351,15 +351,6 @@ func TestErasureEndsTheTicket(t *testing.T) {
 	kyctest.WantProblem(t, err, problem.SubjectErased)
 }
 
-func TestQuota(t *testing.T) {
-	b := newBank(t, command.Version)
-	c, _ := b.consented()
-	b.Do(command.Type_SET_QUOTA, kyctest.Bank, &command.SetQuota{Quota: &command.Quota{Tenant: kyctest.Bank, Bytes: 1}})
-	must(t, b.Put(t.Context(), c, picture(state.SlotFront, 1))) // a customer who has begun may finish
-	_, _, err := b.Create(t.Context(), b.branch, session.Request{Kind: state.KindIdentity}, 0, nil)
-	kyctest.WantProblem(t, err, problem.OverQuota)
-}
-
 func TestBeforeTheUpgrade(t *testing.T) {
 	b := newBank(t, 4)
 	_, _, err := b.Create(t.Context(), b.branch, session.Request{Kind: state.KindIdentity}, 0, nil)

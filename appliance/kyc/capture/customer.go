@@ -64,7 +64,7 @@ func stoppedError() error {
 
 // SkipBack records that the document has no back, as with a passport. The verification may still ask for one.
 func (s *Service) SkipBack(ctx context.Context, c Caller) error {
-	return s.choose(ctx, c, &command.ChangeTicket{NoBack: true}, audit.SessionNoBack)
+	return s.choose(ctx, c, &command.ChangeTicket{NoBack: true}, audit.SessionBackSkip)
 }
 
 // AskStaff stops the flow and tells the bank, whose staff can finish the same session.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/state"
@@ -35,6 +36,11 @@ func (v *requestContext) showProgress() error {
 		v.w.Header().Set("Refresh", "2") // needs no script
 	}
 	p := v.progressPage(s, &upload{})
+	if s.Ticket != nil && isCollecting(s) && v.r.URL.Query().Get("upload") == "" {
+		if p.Capture, err = v.captureView(s); err != nil {
+			return err
+		}
+	}
 	return v.render(p.Status.Text, p)
 }
 
@@ -54,6 +60,13 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progres
 	if state.NeedsSelfie(s.Kind) && !s.Attended {
 		p.Attended = u.value(attendedField)
 	}
+	if p.Collecting && v.mayOpen("issueLink") {
+		p.Lives, p.HadLink = linkLives(""), s.Ticket != nil
+	}
+	if state.AwaitsConsent(s.Session) {
+		p.Consent = new(consentForm(u))
+	}
+	p.MayWaive = state.AwaitsStaff(s.Session) && len(session.Retakes(s.Session)) > 0 && len(unsentSlots(s)) == 0
 	if session.IsStaff(v.who) {
 		p.Case = s.Case
 	}
@@ -63,11 +76,13 @@ func (v *requestContext) progressPage(s *session.Session, u *upload) *ui.Progres
 		}
 	}
 	wanted, retakes := wantedSlots(s), session.Retakes(s.Session)
+	mayAddBack := p.Collecting && s.Ticket != nil && slices.Contains(wanted, state.SlotFront) && !hasEvidence(s.Session, state.SlotBack)
 	for _, slot := range evidenceSlots() {
-		if !slices.Contains(wanted, slot.slot) {
+		required := slices.Contains(wanted, slot.slot)
+		if !required && (slot.slot != state.SlotBack || !mayAddBack) {
 			continue
 		}
-		f := slot.view(u, true)
+		f := slot.view(u, required)
 		if i := slices.IndexFunc(retakes, func(r session.Retake) bool { return r.Slot == slot.slot }); i >= 0 {
 			f.Retake, f.TriesLeft = toSentence(v.reasonText(retakes[i].Code)), retakes[i].TriesLeft
 		}
@@ -81,11 +96,15 @@ func wantedSlots(s *session.Session) []string {
 	if !isCollecting(s) {
 		return nil
 	}
-	all := slices.DeleteFunc(state.RequiredSlots(s.Kind), func(slot string) bool { return hasEvidence(s.Session, slot) })
+	all := unsentSlots(s)
 	for _, r := range session.Retakes(s.Session) {
 		all = append(all, r.Slot)
 	}
 	return all
+}
+
+func unsentSlots(s *session.Session) []string {
+	return slices.DeleteFunc(state.RequiredSlots(s.Kind), func(slot string) bool { return hasEvidence(s.Session, slot) })
 }
 
 // evidenceRevision returns a value that changes whenever the session is submitted or gets a picture.
@@ -101,7 +120,7 @@ func (v *requestContext) retakePictures() error {
 	if _, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")); err != nil {
 		return err
 	}
-	u := v.receiveUpload([]string{"seen", attendedField}, slotNames())
+	u := v.receiveUpload(append(consentFields(), "seen", "waive", attendedField), slotNames())
 	defer u.release()
 	s, err := v.Sessions.Get(v.ctx(), v.who, v.r.PathValue("session")) // as it is after the upload
 	if err != nil {
@@ -109,7 +128,16 @@ func (v *requestContext) retakePictures() error {
 	}
 	var files []session.File
 	if u.err() == nil && isCollecting(s) && u.text("seen") == evidenceRevision(s) { // a form that is sent twice must not use up two tries
-		files = v.checkFiles(u, wantedSlots(s))
+		required := wantedSlots(s)
+		if u.text("waive") != "" {
+			required = unsentSlots(s)
+		}
+		files = v.checkFiles(u, required)
+	}
+	if u.failed == nil && isCollecting(s) && state.AwaitsConsent(s.Session) {
+		if r := v.sessionRequest(u, api.SessionRequest{Consent: v.consentFrom(u)}); u.err() == nil {
+			u.blame("", v.Capture.RecordConsent(v.ctx(), v.who, s.Id, r.Consent, nil))
+		}
 	}
 	if err = u.err(); err == nil && isCollecting(s) && u.text(attendedField) == "yes" {
 		err = v.Sessions.Attend(v.ctx(), v.who, s.Id)

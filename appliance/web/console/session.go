@@ -36,7 +36,7 @@ func (v *requestContext) showSession() error {
 		p.Case, p.Customer = s.Case, s.Subject
 	}
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
-	p.Erased = s.State == state.Erased
+	p.Erased, p.HasLink = s.State == state.Erased, s.Ticket != nil
 	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
 	for _, one := range s.Votes {
 		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason)}

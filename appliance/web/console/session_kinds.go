@@ -30,7 +30,12 @@ func kindStatus(kind, at string) ui.Status {
 	return status
 }
 
-func statusOf(s *command.Session) ui.Status { return kindStatus(s.Kind, state.ShownState(s)) }
+func statusOf(s *command.Session) ui.Status {
+	if state.AwaitsStaff(s) {
+		return ui.Status{Text: "Asks for staff", Tone: "warn", Icon: "help"}
+	}
+	return kindStatus(s.Kind, state.ShownState(s))
+}
 
 // chosenKind returns the kind that the form for a new session is for.
 func (v *requestContext) chosenKind() string {

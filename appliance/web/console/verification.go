@@ -53,11 +53,20 @@ func consentChannels(chosen string) []ui.Option {
 		ui.Option{Value: "phone", Text: "By phone"}, ui.Option{Value: "web", Text: "On the website"}, ui.Option{Value: "app", Text: "In the app"})
 }
 
+func customerFields() []string { return []string{"reference", "expected.name", "expected.birth_date"} }
+
+func consentFields() []string {
+	return []string{"consent", "consent.text_version", "consent.channel", "consent.when", "consent.given_at"}
+}
+
+func consentForm(u *upload) ui.ConsentForm {
+	return ui.ConsentForm{Consent: u.value("consent"), Version: u.value("consent.text_version"), Channel: u.value("consent.channel"),
+		Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"), Day: u.value("consent.given_at")}
+}
+
 func newVerificationPage(u *upload, kind string) *ui.NewVerification {
 	p := &ui.NewVerification{Form: u.form(), Formats: format.Names(), Reference: u.value("reference"), ExpectedName: u.value("expected.name"),
-		ExpectedBirth: u.value("expected.birth_date"), Consent: u.value("consent"), Version: u.value("consent.text_version"),
-		Channel: u.value("consent.channel"), Channels: consentChannels(u.text("consent.channel")), When: u.value("consent.when"),
-		Day: u.value("consent.given_at")}
+		ExpectedBirth: u.value("expected.birth_date"), ConsentForm: consentForm(u)}
 	p.Kind, p.Kinds = kindView(kind), selectOption(kind, labelOptions("", wording.Kinds())[1:]...)
 	if state.NeedsSelfie(kind) {
 		p.Attended = u.value(attendedField)
@@ -78,8 +87,7 @@ func (v *requestContext) showNewVerification() error {
 
 // startVerification checks the whole form before it creates the session.
 func (v *requestContext) startVerification() error {
-	u := v.receiveUpload([]string{"reference", "expected.name", "expected.birth_date", "consent", "consent.text_version", "consent.channel",
-		"consent.when", "consent.given_at", attendedField}, append(slotNames(), chipField))
+	u := v.receiveUpload(slices.Concat(customerFields(), consentFields(), []string{attendedField}), append(slotNames(), chipField))
 	defer u.release()
 	started, err := v.startFrom(u)
 	if err != nil {
@@ -92,7 +100,8 @@ func (v *requestContext) startFrom(u *upload) (string, error) {
 	if err := u.err(); err != nil { // the form was not read to its end
 		return "", err
 	}
-	r, files := v.sessionRequest(u), append(v.checkFiles(u, state.RequiredSlots(v.chosenKind())), v.checkChip(u)...)
+	r := v.sessionRequest(u, api.SessionRequest{Consent: v.consentFrom(u)})
+	files := append(v.checkFiles(u, state.RequiredSlots(v.chosenKind())), v.checkChip(u)...)
 	for _, f := range files {
 		u.blame(f.Slot, session.CheckSlot(v.chosenKind(), f.Slot))
 	}
@@ -106,31 +115,18 @@ func (v *requestContext) startFrom(u *upload) (string, error) {
 	return v.Sessions.Start(v.ctx(), v.who, r, files, idem)
 }
 
-// sessionRequest returns the session that the form asks for, and notes its mistakes in u.
-func (v *requestContext) sessionRequest(u *upload) session.Request {
+// sessionRequest completes a request with the customer that the form names, and notes the mistakes in u.
+func (v *requestContext) sessionRequest(u *upload, in api.SessionRequest) session.Request {
 	optional := func(name string) *string {
 		if text := u.text(name); text != "" {
 			return &text
 		}
 		return nil
 	}
-	in := api.SessionRequest{Kind: api.SessionKind(v.chosenKind()), SubjectRef: optional("reference")}
+	in.Kind, in.SubjectRef = api.SessionKind(v.chosenKind()), optional("reference")
 	u.require(in.SubjectRef != nil || in.Kind != api.SessionKindReauthentication, "reference", "Enter the customer’s reference.")
 	if name, birth := optional("expected.name"), optional("expected.birth_date"); name != nil || birth != nil {
 		in.Expected = &api.ExpectedIdentity{Name: name, BirthDate: birth}
-	}
-	in.Consent.TextVersion, in.Consent.Channel, in.Consent.GivenAt = u.text("consent.text_version"), api.ConsentChannel(u.text("consent.channel")), v.Now()
-	u.require(u.text("consent") == "given", "consent", "A verification needs the customer’s consent.")
-	u.require(in.Consent.Channel.Valid(), "consent.channel", "Choose how the consent was given.")
-	switch u.text("consent.when") {
-	case "now":
-		u.require(u.text("consent.given_at") == "", "consent.given_at", "Clear this day, or choose “Earlier”.")
-	case "earlier":
-		day, err := parseDay("consent.given_at", u.text("consent.given_at"))
-		u.require(err == nil && !day.IsZero(), "consent.given_at", "Enter the day on which the consent was given.")
-		in.Consent.GivenAt = day
-	default:
-		u.require(false, "consent.when", "Choose when the consent was given.")
 	}
 	r, err := v.ParseSession(in, v.Now())
 	if p := (*problem.Problem)(nil); errors.As(err, &p) {
@@ -145,6 +141,24 @@ func (v *requestContext) sessionRequest(u *upload) session.Request {
 	}
 	r.Retakes, r.Attended = true, u.text(attendedField) == "yes"
 	return r
+}
+
+// consentFrom returns the consent that the form records, and notes its mistakes in u.
+func (v *requestContext) consentFrom(u *upload) (c api.Consent) {
+	c.TextVersion, c.Channel, c.GivenAt = u.text("consent.text_version"), api.ConsentChannel(u.text("consent.channel")), v.Now()
+	u.require(u.text("consent") == "given", "consent", "A verification needs the customer’s consent.")
+	u.require(c.Channel.Valid(), "consent.channel", "Choose how the consent was given.")
+	switch u.text("consent.when") {
+	case "now":
+		u.require(u.text("consent.given_at") == "", "consent.given_at", "Clear this day, or choose “Earlier”.")
+	case "earlier":
+		day, err := parseDay("consent.given_at", u.text("consent.given_at"))
+		u.require(err == nil && !day.IsZero(), "consent.given_at", "Enter the day on which the consent was given.")
+		c.GivenAt = day
+	default:
+		u.require(false, "consent.when", "Choose when the consent was given.")
+	}
+	return c
 }
 
 // checkFiles returns the form's files, and notes in u which are missing or unusable.

@@ -21,7 +21,7 @@ func TestCaptureLink(t *testing.T) {
 		post("/v1/sessions", `{"kind":"identity"`+bad+`}`).Refused(t, "bad-value")
 	}
 	const request = `{"kind":"identity","capture":{"expires_in":7200}}`
-	made := post("/v1/sessions", request, "Idempotency-Key", "k").Want(t, 201)
+	made := post("/v1/sessions", request, "Idempotency-Key: k").Want(t, 201)
 	id, url := made.Text(t, "id"), made.Text(t, "capture_link.url")
 	if !strings.Contains(url, "/capture/start/") || made.Text(t, "expires_at") != made.Text(t, "capture_link.expires_at") {
 		t.Errorf("%s", made.Body)
@@ -33,7 +33,7 @@ func TestCaptureLink(t *testing.T) {
 	if err != nil {
 		t.Errorf("the QR code: %v", err)
 	}
-	if again := post("/v1/sessions", request, "Idempotency-Key", "k").Want(t, 201); again.Text(t, "capture_link.url") != url {
+	if again := post("/v1/sessions", request, "Idempotency-Key: k").Want(t, 201); again.Text(t, "capture_link.url") != url {
 		t.Errorf("a repeated request gets %s", again.Body)
 	}
 	at := "/v1/sessions/" + id

@@ -135,7 +135,9 @@ func TestExamples(t *testing.T) {
 	tenant := send(admin, "createTenant", nil).Want(t, 201).Text(t, "tenant")
 	made := send(admin, "createClient", nil).Want(t, 201)
 	branch := n.As(made.Text(t, "key"))
-	send(branch, "createSession", nil).Want(t, 201)
+	begun := map[string]string{"session": send(branch, "createSession", nil).Want(t, 201).Text(t, "id")}
+	send(branch, "issueCaptureLink", begun).Want(t, 201)
+	send(branch, "recordConsent", begun).Want(t, 200)
 	send(admin, "addSlot", nil).Want(t, 201)
 	send(admin, "rebuildGallery", nil).Want(t, 202)
 	for _, id := range []string{"trySettings", "changeSettings", "undoSettings", "tryRules", "changeRules", "undoRules"} {

@@ -51,6 +51,9 @@ func describeSession(s *api.Session) string {
 	if s.Chip != nil {
 		cli.WriteField(&w, "evidence", describeChip(s.Chip))
 	}
+	if p := s.Capture; p != nil && p.Step != api.CaptureStepDone && p.Step != api.CaptureStepChecking {
+		cli.WriteField(&w, "customer", describeCapture(p))
+	}
 	if s.ChipNonce != nil {
 		cli.WriteField(&w, "chip nonce", *s.ChipNonce)
 	}

@@ -34,7 +34,8 @@ func pictureSlotNames() string {
 func SessionCommands() []cli.Command {
 	return []cli.Command{
 		{
-			Name: "session create", Args: "--consent-text VERSION --consent-channel CHANNEL", Online: true, Summary: "create a session for a verification",
+			Name: "session create", Args: "--capture | --consent-text VERSION --consent-channel CHANNEL", Online: true,
+			Summary: "create a session for a verification",
 			Manual: `
 Creates a session and prints its id. Then upload the evidence with 'session put' and
 start the verification with 'session submit'. 'session verify' does all of this at
@@ -44,6 +45,10 @@ The consent records what the person agreed to: the version of the text, where th
 consent was given, and when. Your reference for the person is personal data, so it
 is read from a file or stdin.
 
+With --capture, it prints a link with which the customer takes the pictures on their
+own phone, as 'session link' does. The consent flags may then be left out: the
+customer consents on the page.
+
 ` + kindManual + `
 
 ` + local.ExpectedManual + `
@@ -52,21 +57,20 @@ Example:
   echo customer-4711 | gatehouse session create --consent-text 2026-03 --consent-channel branch --subject-ref-file -`,
 			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 				var s sessionFlags
+				var l linkFlags
 				s.define(fs)
+				l.define(fs)
+				fs.BoolVar(&s.capture, "capture", false, "also print a link with which the customer consents and takes the pictures")
 				return func(ctx context.Context, c *cli.Call, args []string) error {
 					if err := cli.CheckArgs(args); err != nil {
 						return err
 					}
-					request, err := s.buildRequest(time.Now())
-					if err != nil {
-						return err
-					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
-						return n.CreateSession(ctx, *s.key, request)
-					}, describeSession)
+					return runSessionCreate(ctx, c, &s, &l)
 				}
 			},
 		},
+		sessionLinkCommand(),
+		sessionConsentCommand(),
 		{
 			Name: "session put", Args: "SESSION SLOT FILE", Online: true, Summary: "upload a picture or chip data as evidence",
 			Manual: `
@@ -177,21 +181,20 @@ Example:
 
 // sessionFlags holds the flags that describe a new session.
 type sessionFlags struct {
-	reference, text, channel, given, priority string
-	kind, subject                             string
-	metadata                                  map[string]string
-	expected                                  local.ExpectedFlags
-	attended                                  bool
-	key                                       *string
+	reference, priority string
+	consent             consentFlags
+	capture, attended   bool
+	kind, subject       string
+	metadata            map[string]string
+	expected            local.ExpectedFlags
+	key                 *string
 }
 
 func (s *sessionFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&s.reference, "subject-ref-file", "", "read your reference for the person from this `FILE` (- is stdin)")
 	fs.StringVar(&s.kind, "kind", state.KindIdentity, "`KIND` of session: identity, reauthentication or document")
 	fs.StringVar(&s.subject, "subject", "", "re-authenticate this `SUBJECT`, in place of --subject-ref-file")
-	fs.StringVar(&s.text, "consent-text", "", "`VERSION` of the consent text that the person agreed to")
-	fs.StringVar(&s.channel, "consent-channel", "", "`CHANNEL` of the consent: branch, web, app, phone or paper")
-	fs.StringVar(&s.given, "consent-given-at", "", "`TIME` of the consent, in RFC 3339 (default: now)")
+	s.consent.define(fs)
 	fs.StringVar(&s.priority, "priority", "", "verify with this `PRIORITY`: interactive (processed first) or batch")
 	fs.Func("metadata", "your own `KEY=VALUE` about the session, stored encrypted; may be repeated up to 16 times", func(text string) error {
 		key, value, err := parseMetadataPair(text)
@@ -209,20 +212,40 @@ func (s *sessionFlags) define(fs *flag.FlagSet) {
 	s.key = cli.DefineIdempotencyKey(fs)
 }
 
+// consentFlags holds the flags that describe a consent.
+type consentFlags struct{ text, channel, given string }
+
+func (f *consentFlags) define(fs *flag.FlagSet) {
+	fs.StringVar(&f.text, "consent-text", "", "`VERSION` of the consent text that the person agreed to")
+	fs.StringVar(&f.channel, "consent-channel", "", "`CHANNEL` of the consent: branch, web, app, phone or paper")
+	fs.StringVar(&f.given, "consent-given-at", "", "`TIME` of the consent, in RFC 3339 (default: now)")
+}
+
+func (f *consentFlags) build(now time.Time) (c api.Consent, err error) {
+	given := now.UTC().Truncate(time.Second)
+	if f.given != "" {
+		if given, err = time.Parse(time.RFC3339, f.given); err != nil {
+			return c, fmt.Errorf("%w: --consent-given-at must be a time like 2026-11-24T09:00:00Z, not %q", cli.ErrUsage, f.given)
+		}
+	}
+	if f.text == "" || !api.ConsentChannel(f.channel).Valid() {
+		return c, fmt.Errorf("%w: requires --consent-text VERSION and --consent-channel (branch, web, app, phone or paper): a verification requires consent",
+			cli.ErrUsage)
+	}
+	return api.Consent{TextVersion: f.text, GivenAt: given.UTC(), Channel: api.ConsentChannel(f.channel)}, nil
+}
+
 // maxReference is the API's limit on a subject reference, in characters.
 const maxReference = 256
 
 func (s *sessionFlags) buildRequest(now time.Time) (r api.SessionRequest, err error) {
-	given := now.UTC().Truncate(time.Second)
-	if s.given != "" {
-		if given, err = time.Parse(time.RFC3339, s.given); err != nil {
-			return r, fmt.Errorf("%w: --consent-given-at must be a time like 2026-11-24T09:00:00Z, not %q", cli.ErrUsage, s.given)
+	var consent api.Consent
+	if !s.capture || s.consent != (consentFlags{}) { // with a link, the customer may consent on the page
+		if consent, err = s.consent.build(now); err != nil {
+			return r, err
 		}
 	}
 	switch {
-	case s.text == "" || !api.ConsentChannel(s.channel).Valid():
-		return r, fmt.Errorf("%w: requires --consent-text VERSION and --consent-channel (branch, web, app, phone or paper): a verification requires consent",
-			cli.ErrUsage)
 	case !api.SessionKind(s.kind).Valid():
 		return r, kindError(s.kind)
 	case s.kind == state.KindReauthentication && (s.subject == "") == (s.reference == ""):
@@ -232,8 +255,7 @@ func (s *sessionFlags) buildRequest(now time.Time) (r api.SessionRequest, err er
 	case s.priority != "" && !api.SessionPriority(s.priority).Valid():
 		return r, fmt.Errorf("%w: --priority must be interactive or batch, not %q", cli.ErrUsage, s.priority)
 	}
-	r = api.SessionRequest{Kind: api.SessionKind(s.kind),
-		Consent: api.Consent{TextVersion: s.text, GivenAt: given.UTC(), Channel: api.ConsentChannel(s.channel)}}
+	r = api.SessionRequest{Kind: api.SessionKind(s.kind), Consent: consent}
 	if s.priority != "" {
 		p := api.SessionPriority(s.priority)
 		r.Priority = &p
@@ -285,6 +307,27 @@ func readLine(file, what string) (string, error) {
 		return "", &cli.InputError{File: file, Err: fmt.Errorf("the %s must be one UTF-8 line of 1 to %d characters", what, maxReference)}
 	}
 	return text, nil
+}
+
+func runSessionCreate(ctx context.Context, c *cli.Call, s *sessionFlags, l *linkFlags) error {
+	if !s.capture && *l != (linkFlags{}) {
+		return fmt.Errorf("%w: --expires-in and --qr require --capture", cli.ErrUsage)
+	}
+	request, err := s.buildRequest(time.Now())
+	if err == nil && s.capture {
+		request.Capture, err = l.buildRequest()
+	}
+	if err != nil {
+		return err
+	}
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Session, error) {
+		return n.CreateSession(ctx, *s.key, request)
+	}, func(made *api.Session) string {
+		if made.CaptureLink == nil {
+			return describeSession(made)
+		}
+		return describeSession(made) + "\n" + l.describe(c, made.CaptureLink)
+	})
 }
 
 func runSessionPut(ctx context.Context, c *cli.Call, args []string) error {

@@ -1,0 +1,127 @@
+package console
+
+import (
+	"errors"
+	"strconv"
+	"time"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/capture"
+	"gatehouse/appliance/kyc/session"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+const sendLinkPath = "/console/sessions/link"
+
+// linkLives returns how long a link may be valid, in seconds.
+func linkLives(chosen string) []ui.Option {
+	if chosen == "" {
+		chosen = "900"
+	}
+	return selectOption(chosen, ui.Option{Value: "900", Text: "15 minutes"}, ui.Option{Value: "7200", Text: "2 hours"},
+		ui.Option{Value: "86400", Text: "24 hours"})
+}
+
+func parseLinkLife(seconds string) (time.Duration, error) {
+	n, err := strconv.ParseInt(seconds, 10, 32)
+	if err != nil || n <= 0 {
+		return 0, problem.New(problem.BadValue, "choose how long the link is valid").WithField("expires_in")
+	}
+	return time.Duration(n) * time.Second, nil
+}
+
+func sendLinkPage(u *upload, kind string) *ui.NewVerification {
+	p := newVerificationPage(u, kind)
+	p.Lives = linkLives(u.text("expires_in"))
+	return p
+}
+
+func (v *requestContext) showSendLink() error {
+	return v.render(newVerificationTitle, sendLinkPage(&upload{}, v.chosenKind()))
+}
+
+// startWithLink creates a session whose customer consents and takes the pictures on their own device.
+func (v *requestContext) startWithLink() error {
+	u := v.receiveUpload(append(customerFields(), "expires_in"), nil)
+	defer u.release()
+	started, err := v.createWithLink(u)
+	if err != nil {
+		return &formError{newVerificationTitle, sendLinkPage(u, v.chosenKind()), err}
+	}
+	return v.redirect(progressPath(started))
+}
+
+func (v *requestContext) createWithLink(u *upload) (string, error) {
+	if err := u.err(); err != nil { // the form was not read to its end
+		return "", err
+	}
+	r := v.sessionRequest(u, api.SessionRequest{Capture: &api.CaptureRequest{}})
+	if len(u.mistakes) > 0 {
+		return "", problem.New(problem.BadValue, "no link was created").WithAdvice("correct the marked fields")
+	}
+	life, err := parseLinkLife(u.text("expires_in"))
+	if err := errors.Join(u.err(), err); err != nil {
+		return "", err
+	}
+	idem, err := v.uploadKey(u)
+	if err != nil {
+		return "", err
+	}
+	made, _, err := v.Capture.Create(v.ctx(), v.who, r, life, idem)
+	if err != nil {
+		return "", err
+	}
+	return made.Id, nil
+}
+
+func (v *requestContext) issueLink() error {
+	if err := v.parseForm(); err != nil {
+		return err
+	}
+	id := v.r.PathValue("session")
+	if _, err := v.Sessions.Get(v.ctx(), v.who, id); err != nil {
+		return err
+	}
+	life, err := parseLinkLife(v.r.PostForm.Get("expires_in"))
+	if err != nil {
+		return err
+	}
+	idem, err := v.idempotencyKey()
+	if err != nil {
+		return err
+	}
+	if _, err := v.Capture.Issue(v.ctx(), v.who, id, life, idem); err != nil {
+		return err
+	}
+	return v.redirect(progressPath(id))
+}
+
+// captureView returns how far the customer of an open session has come, with the link if it can still be used.
+func (v *requestContext) captureView(s *session.Session) (*ui.Capture, error) {
+	t, step := s.Ticket, capture.StepOf(s.Session)
+	p := &ui.Capture{AsksForStaff: step == capture.StepStaff, Asked: timeFromNs(t.StaffAskedNs),
+		Active: t.Holder != "" && v.Now().UnixNano() < t.HolderUntilNs}
+	p.Steps = []ui.CaptureStep{{Text: "Link opened", Done: t.Holder != ""}, {Text: "Consent", Done: s.Consent != nil}}
+	for _, picture := range capture.Pictures(s.Session) {
+		for _, slot := range evidenceSlots() {
+			if slot.slot == picture.Slot {
+				p.Steps = append(p.Steps, ui.CaptureStep{Text: slot.label, Done: picture.Done, Skipped: picture.Done && !hasEvidence(s.Session, slot.slot)})
+			}
+		}
+	}
+	if state.NeedsSelfie(s.Kind) {
+		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Challenge"})
+	}
+	if !v.mayOpen("issueLink") {
+		return p, nil
+	}
+	link, err := v.Capture.Pending(v.who, s.Id)
+	if err != nil || link == nil || t.Holder != "" { // a link that the customer has made for another device is theirs
+		return p, err
+	}
+	p.URL, p.Expires = v.Capture.URL(link, "https://"+v.r.Host), link.Expires
+	p.Code, p.Size, err = qrCodePath(p.URL)
+	return p, err
+}

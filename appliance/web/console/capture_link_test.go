@@ -1,0 +1,81 @@
+package console_test
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+)
+
+const sendLink = "/console/sessions/link"
+
+// asCustomer redeems a link as an app does, and returns a function that posts to the session.
+func asCustomer(t *testing.T, n *appliancetest.Node, link string) func(step string) {
+	t.Helper()
+	post := func(c *appliancetest.Client, url string) *appliancetest.Response { // Do knows only the API's routes
+		t.Helper()
+		a, err := c.Send(c.Request(t, "POST", url[strings.Index(url, "/capture/"):], appliancetest.JSON(`{}`), "Accept: application/json"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return a.Want(t, 200)
+	}
+	started := post(n.Anonymous(), link)
+	return func(step string) { post(n.As(started.Text(t, "token")), started.Text(t, "session_url")+"/"+step) }
+}
+
+// Staff send a link, replace it, and finish for a customer who asks for them before consenting.
+func TestSendLink(t *testing.T) {
+	n := shared.Node(t)
+	home := n.TestTenant(t, "specimens")
+	p := employ(t, n, home, "Otto", access.Operator)
+	p.get(t, newVerification).want(t, 200).has(t, sendLink)
+	p.get(t, sendLink).want(t, 200).has(t, "Create link")
+	start := func(birth string) *appliancetest.Body {
+		return uploadForm(t, map[string]string{"key": "k", "reference": "<K-1>", "expires_in": "900", "expected.birth_date": birth})
+	}
+	p.upload(t, "POST", sendLink, start("yesterday")).want(t, 400).has(t, "error-expected.birth_date", "&lt;K-1&gt;")
+	at := p.upload(t, "POST", sendLink, start("")).want(t, 303).header.Get("Location")
+	if again := p.upload(t, "POST", sendLink, start("")).want(t, 303).header.Get("Location"); again != at {
+		t.Errorf("sent twice, the form leads to %s and %s", at, again)
+	}
+	link := func() string { return find(t, p.get(t, at).want(t, 200).page, `id="link">([^<]+)`) }
+	first := link()
+	if page := employ(t, n, home, "Rita", access.Reviewer).get(t, at).want(t, 200).page; strings.Contains(page, "/capture/") {
+		t.Error("a reviewer sees the link")
+	}
+	p.post(t, strings.TrimSuffix(at, "progress")+"link", url.Values{"expires_in": {"7200"}}).want(t, 303)
+	if link() == first {
+		t.Error("the new link is the old one")
+	}
+
+	asCustomer(t, n, link())("staff")
+	p.get(t, "/console/sessions").want(t, 200).has(t, "Asks for staff")
+	seen := field(t, p.get(t, at).want(t, 200).has(t, "The customer asks for staff", "has not consented").page, at, "seen")
+	good := string(appliancetest.Outcome(t, "approved"))
+	form := map[string]string{"seen": seen, "document_front": good, "selfie": good, "consent.text_version": "1", "consent.channel": "branch",
+		"consent.when": "now"}
+	p.upload(t, "POST", at, uploadForm(t, form)).want(t, 400).has(t, `id="error-consent"`)
+	form["consent"] = "given"
+	p.upload(t, "POST", at, uploadForm(t, form)).want(t, 303)
+	home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+find(t, at, `(ses_\w+)`)+"?wait=30s", nil).Want(t, 200)
+	p.get(t, at).want(t, 200).has(t, `id="result"`)
+}
+
+// The page follows the customer without a reload by hand.
+func TestSendLinkInBrowser(t *testing.T) {
+		n := shared.Node(t)
+	p := employ(t, n, n.TestTenant(t, "specimens"), "Otto", access.Operator)
+	b := open(t, n, p)
+	b.goTo(sendLink)
+	b.reach("capture-new", `document.querySelector("[name=expires_in]")`)
+	b.click("#verification button")
+	b.reach("capture-link", `document.querySelector(".qr")`)
+	link := p.get(t, "/console/sessions/"+find(t, p.get(t, "/console/sessions").page, `/console/sessions/(ses_\w+)`)+"/progress").page
+	step := asCustomer(t, n, find(t, link, `id="link">([^<]+)`))
+	b.until(`document.querySelector(".qr")?.checkVisibility() === false`)
+	step("staff")
+	b.reach("capture-staff", `document.getElementById("retake")`)
+}
