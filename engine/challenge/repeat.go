@@ -39,7 +39,7 @@ func findRepeats(pictures []*picture.Picture) (repeated bool, opening []byte) {
 		}
 		means = append(means, m)
 	}
-	// A camera on a desk may see no change between two breaths. It then sees little change in other frames too.
+	// A fixed camera may see no change between two breaths. It then sees little change in other frames too.
 	return repeated || stalls > quiet, blockMeans(pictures[0], openingSide, openingSide)
 }
 
