@@ -81,7 +81,7 @@ func refusalOf(err error, p *problem.Problem) *refusal {
 		return &refusal{"interrupted", p.Detail, http.StatusRequestTimeout, ui.Busy, ui.Unavailable}
 	case problem.SessionClosed, problem.EvidenceMissing, problem.Exists:
 		return errWrongStep
-	case problem.TriesUsedUp:
+	case problem.TriesUsedUp, problem.TooManyAttempts, problem.NoFaceOnFile: // only staff can go on, and the customer must not learn why
 		return errNoTries
 	case problem.SessionExpired:
 		return refusalOfDenial(&tickets.Denial{Reason: tickets.Ended}, problem.New(p.Kind, "the verification has ended"))

@@ -87,7 +87,7 @@ func TestKindsInATestTenant(t *testing.T) {
 	if a := op.Do(t, "GET", "/v1/sessions?kind=document", nil).Want(t, 200); strings.Count(string(a.Body), `"kind"`) != 3 {
 		t.Errorf("%s", a.Body)
 	}
-	wantFields(t, staff.Do(t, "GET", "/v1/statistics", nil), "current.totals.reauthentications", "4", "current.totals.document_checks_approved", "1")
+	wantFields(t, staff.Do(t, "GET", "/v1/reports/statistics", nil), "current.totals.reauthentications", "4", "current.totals.document_checks_approved", "1")
 
 	create := func(kind, reference string) *appliancetest.Response {
 		return op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.RequestOfKind(kind, reference)))
