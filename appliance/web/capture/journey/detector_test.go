@@ -1,0 +1,79 @@
+package journey_test
+
+import (
+	"encoding/base64"
+	"fmt"
+	"math"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/pack"
+	"gatehouse/engine/specimen/head"
+	"gatehouse/ui/browser"
+)
+
+func newHead(t *testing.T) *head.Head {
+	t.Helper()
+	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// The Worker's own executor finds the face where ONNX Runtime does, and reports a damaged model instead of hanging.
+func TestDetectorAgreesWithTheServer(t *testing.T) {
+	models := enginetest.Pack(t)
+	m, err := models.FindOne(pack.FaceDetect)
+	if err != nil {
+		t.Fatal(err)
+	}
+	model := models.Bytes(m)
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/worker.js":
+			http.ServeFile(w, r, "../../../../ui/capture/worker.js")
+		case "/model":
+			w.Write(model)
+		case "/cut":
+			w.Write(model[:len(model)/2])
+		default: // as a proxy's error page does
+			fmt.Fprint(w, "<!doctype html><title>Not a model</title>")
+		}
+	}))
+	defer server.Close()
+	b := startBrowser(t, browser.Chromium, server.Certificate())
+	b.goTo(server.URL)
+	ask[any](b, `void (window.worker = new Worker("/worker.js"))`)
+	type box struct{ X, Y, Width, Height float64 }
+	post := func(message string) *[]box {
+		return ask[*[]box](b, `new Promise((resolve) => { worker.onmessage = (e) => resolve(e.data); worker.postMessage(`+message+`) })`)
+	}
+	for path, loads := range map[string]bool{"/cut": false, "/other": false, "/model": true} {
+		if got := post(fmt.Sprintf("%q", server.URL+path)) != nil; got != loads {
+			t.Fatalf("%s loads: %v", path, got)
+		}
+	}
+
+	h := newHead(t)
+	for i := range enginetest.Sweep(6, 50) {
+		lens := head.Camera{Width: []int{320, 180}[i%2], Height: 240, Noise: 2, Seed: uint64(i)}
+		p := h.Render(head.Pose{Yaw: float64(i*7%41 - 20), X: float64(i*13%61 - 30), Distance: float64(330 + i*29%120)}, head.Light{}, lens)
+		want, err := enginetest.Shared(t).Faces.Detect(t.Context(), p)
+		if err != nil || len(want) != 1 {
+			t.Fatalf("picture %d: the server finds %d faces: %v", i, len(want), err)
+		}
+		got := post(fmt.Sprintf(`((rgb) => new ImageData(Uint8ClampedArray.from({length: rgb.length / 3 * 4}, (_, i) => rgb.charCodeAt(i - (i >> 2))), %d))(atob(%q))`,
+			p.Width, base64.StdEncoding.EncodeToString(p.Pix)))
+		if got == nil || len(*got) != 1 {
+			t.Fatalf("picture %d: the Worker finds %v", i, got)
+		}
+		g, w, width := (*got)[0], want[0].Box, float64(p.Width)
+		if off := max(math.Abs(g.X*width-w.X), math.Abs(g.Y*240-w.Y), math.Abs(g.Width*width-w.W), math.Abs(g.Height*240-w.H)); off > 0.05 {
+			t.Errorf("picture %d: the Worker's box %v is %.3f pixels off the server's %v", i, g, off, w)
+		}
+	}
+}
