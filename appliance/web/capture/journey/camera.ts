@@ -4,8 +4,8 @@
 interface Scene {
   /** The name of the error with which getUserMedia fails. */
   error?: string;
-  /** Limits that error to requests for many pixels, or to the first camera. */
-  errorOnly?: "large" | "first";
+  /** Limits that error to requests for many pixels, or to the rear camera. */
+  errorOnly?: "large" | "rear";
   fault?: "black" | "frozen" | "unplugged";
   /** The size of the document or face, where 1 is right and 0 leaves it out. */
   size?: number;
@@ -16,6 +16,8 @@ interface Scene {
   hasGlare?: boolean;
   isShaking?: boolean;
   hasCompanion?: boolean;
+  /** Takes effect when the next page loads. */
+  hasNoWorkers?: boolean;
   /** Makes the customer ignore the challenge. */
   isStill?: boolean;
   /** Loses the answer to the first upload of every step. */
@@ -133,11 +135,12 @@ async function film(device: string, isDocument: boolean): Promise<MediaStream> {
     const shake = now.isShaking ? 0.05 * height * (Math.random() - 0.5) : 0;
     c.translate(width / 2 + (now.shift ?? 0) * height + sway(3100) + shake, height / 2 + sway(4300) + shake);
     c.filter = now.filter ?? "none";
-    if (isDocument) return drawDocument(c, pictures.document, now);
-    drawFace(c, pictures[customer()], now);
+    if (isDocument) drawDocument(c, pictures.document, now);
+    else drawFace(c, pictures[customer()], now);
+    c.filter = "none";
     c.setTransform(1, 0, 0, 1, -Math.floor(128 * Math.random()), -Math.floor(128 * Math.random()));
     c.fillStyle = noise;
-    c.fillRect(0, 0, width + 128, height + 128);
+    c.fillRect(0, 0, width + 128, (isDocument ? 0 : height) + 160); // of a document's many pixels, a strip is enough
   };
   draw();
   return stream;
@@ -148,7 +151,7 @@ async function getUserMedia(constraints?: MediaStreamConstraints): Promise<Media
   note("requests", wanted);
   const { error, errorOnly, fault } = scene();
   const device = String((wanted.deviceId as ConstrainDOMStringParameters | undefined)?.exact ?? (setup.isPhone ? (wanted.facingMode ?? "user") : "webcam"));
-  const applies = { large: ((wanted.width as ConstrainULongRange | undefined)?.ideal ?? 0) > 640, first: device === devices[0] };
+  const applies = { large: ((wanted.width as ConstrainULongRange | undefined)?.ideal ?? 0) > 640, rear: device === "environment" };
   if (error && (!errorOnly || applies[errorOnly])) throw new DOMException("refused by the fake camera", error);
   if (fault === "unplugged") throw new DOMException("no camera", "NotFoundError");
   return film(device, document.body.dataset.state?.startsWith("document") ?? false);
@@ -179,7 +182,8 @@ function watchColours(): void {
 if (navigator.mediaDevices) {
   navigator.mediaDevices.getUserMedia = getUserMedia;
   navigator.mediaDevices.enumerateDevices = async () => devices.map((deviceId) => ({ kind: "videoinput", deviceId }) as MediaDeviceInfo);
-  Object.assign(window, { openCameras: () => [...open].filter((track) => track.readyState === "live").length });
+  Object.assign(window, { openCameras: () => [...open].filter((track) => track.readyState === "live").map((track) => track.getSettings().deviceId) });
+  if (scene().hasNoWorkers) Object.assign(window, { Worker: undefined });
   watchRequests();
   watchColours();
   addEventListener("error", (e) => note("errors", e.message));

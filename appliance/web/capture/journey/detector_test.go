@@ -8,21 +8,11 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/specimen/head"
 	"gatehouse/ui/browser"
 )
-
-func newHead(t *testing.T) *head.Head {
-	t.Helper()
-	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return h
-}
 
 // The Worker's own executor finds the face where ONNX Runtime does, and reports a damaged model instead of hanging.
 func TestDetectorAgreesWithTheServer(t *testing.T) {

@@ -92,3 +92,14 @@ func (b *tab) shoot(name string) {
 		return os.WriteFile(filepath.Join(dir, strings.ReplaceAll(b.t.Name(), "/", "-")+"-"+name+".png"), png, 0o644)
 	})
 }
+
+// stored returns an item of sessionStorage, also while the page is being left.
+func (b *tab) stored(key string) (value string) {
+	b.t.Helper()
+	testwait.For(b.t, "the page's "+key, func() bool {
+		ctx, cancel := context.WithTimeout(context.Background(), testwait.Timeout)
+		defer cancel()
+		return b.evaluate(ctx, fmt.Sprintf(`sessionStorage.getItem(%q) ?? ""`, key), &value) == nil
+	})
+	return value
+}

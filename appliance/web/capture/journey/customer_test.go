@@ -1,0 +1,135 @@
+package journey_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/web/capture/journey"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/specimen/head"
+	"gatehouse/ui/browser"
+)
+
+type device struct {
+	browser browser.Name
+	isPhone bool
+}
+
+func (d device) String() string {
+	if d.isPhone {
+		return string(d.browser) + " phone"
+	}
+	return string(d.browser) + " desktop"
+}
+
+// customer has opened a capture link in a browser with the fake camera, and consented.
+type customer struct {
+	*tab
+	branch  *appliancetest.Client
+	session string
+}
+
+func newHead(t *testing.T) *head.Head {
+	t.Helper()
+	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+// newCustomer starts a node of its own, in which the customer is nobody's duplicate. scene is as for setScene.
+func newCustomer(t *testing.T, d device, scene string) *customer {
+	t.Helper()
+	n := appliancetest.Start(t)
+	script, err := journey.Camera{Head: newHead(t), Document: appliancetest.Evidence(t).Document, IsPhone: d.isPhone}.Script()
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &customer{tab: startBrowser(t, d.browser, n.Certificate(t)), branch: n.Home.Key(t, access.Operator)}
+	width, height := 1280, 900
+	if d.isPhone {
+		width, height = 390, 780
+	}
+	c.must(func(ctx context.Context) error { return c.Resize(ctx, width, height) })
+	c.must(func(ctx context.Context) error { return c.Preload(ctx, script) })
+	created := c.branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201)
+	c.session = created.Text(t, "id")
+	c.goTo(created.Text(t, "capture_link.url"))
+	c.setScene(scene)
+	c.click("#start")
+	c.click("#agree")
+	c.click("#continue")
+	c.until(`document.body.dataset.state === "document_front"`)
+	return c
+}
+
+// setScene changes what the camera shows. scene holds the fields of camera.ts's Scene, in JavaScript.
+func (c *customer) setScene(scene string) {
+	c.t.Helper()
+	ask[any](c.tab, "void (sessionStorage.scene = JSON.stringify({"+scene+"}))")
+}
+
+// clicking returns an expression that clicks an element if it is visible and enabled, and yields whether it did. The
+// click comes later, because a browser does not answer from a page that it has left.
+func clicking(selector string) string {
+	return fmt.Sprintf(`((e) => !!e?.checkVisibility() && !e.disabled && !!setTimeout(() => e.click()))(document.querySelector(%q))`, selector)
+}
+
+func (c *customer) click(selector string) {
+	c.t.Helper()
+	c.until(clicking(selector))
+}
+
+// showing returns an expression that is true while the page has an attribute such as data-advice with this value.
+func showing(attribute, value string) string {
+	return fmt.Sprintf(`document.querySelector("[data-%s=%s]")`, attribute, value)
+}
+
+// log is camera.ts's Log.
+type log struct {
+	Requests []struct {
+		FacingMode string
+		Width      struct{ Ideal int }
+	}
+	Steps   []int
+	Colours []struct {
+		RGB [3]float64
+		MS  float64
+	}
+	Errors []string
+}
+
+// takeLog returns the fake camera's log and empties it. Errors in the page fail the test.
+func (c *customer) takeLog() log {
+	c.t.Helper()
+	l := ask[log](c.tab, `((text) => (delete sessionStorage.log, JSON.parse(text ?? "{}")))(sessionStorage.log)`)
+	for _, e := range l.Errors {
+		c.t.Error("the browser says: " + e)
+	}
+	return l
+}
+
+// proceed does what the page asks until it shows the given state. It uses the manual shutter only if the page suggests
+// that, as it does when the machine is too busy for the detector. It returns the states that it saw, and whether it did.
+func (c *customer) proceed(goal string) (states []string, usedButton bool) {
+	c.t.Helper()
+	const mostPages = 30 // with every retake and every try
+	for range mostPages {
+		// The page may be left at any time, so its state goes through sessionStorage.
+		c.until(`sessionStorage.seen !== String(performance.timeOrigin) ? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
+			: !window.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
+			|| ` + clicking("#use") + ` || ` + clicking("[data-camera=live] ~ * #begin") + `
+			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `)) && false`)
+		state := c.stored("state")
+		if states = append(states, state); state == goal {
+			ask[any](c.tab, `delete sessionStorage.seen`)
+			return states, c.stored("usedButton") != ""
+		}
+	}
+	c.t.Fatalf("the page never shows %s, but %v", goal, states)
+	return nil, false
+}
