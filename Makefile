@@ -134,7 +134,7 @@ generate:
 	go run ./cmd/generate/page
 	go run $(ESBUILD) ui/script/console.ts --bundle --minify --format=esm --target=es2022 --log-level=warning --outfile=ui/console.js
 	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
-	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=ui/capture/worker.js
+	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
 	go run $(ESBUILD) appliance/web/capture/journey/camera.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=appliance/web/capture/journey/camera.js
 
 GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js

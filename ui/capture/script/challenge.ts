@@ -37,7 +37,7 @@ interface Step {
   colours?: string[];
   colour_ms?: number;
   duration_ms: number;
-  interval_ms?: number;
+  interval_ms: number;
   min_frames: number;
   max_frames: number;
 }
@@ -115,7 +115,6 @@ async function centre(camera: Camera, ms: number, { detector, view, signal }: Ch
 
 /** Shows a step and grabs its frames. They are encoded later, so that nothing disturbs the timing. */
 function record(camera: Camera, step: Step, { view, signal }: ChallengeOptions): Promise<Frame[]> {
-  const interval = step.interval_ms ?? step.duration_ms / (step.colours ? step.max_frames - 2 : 10);
   const frames: Frame[] = [];
   view.instruct(step.action === "come_closer" ? "closer" : step.action, step.number);
   const shownAt = performance.now();
@@ -132,7 +131,7 @@ function record(camera: Camera, step: Step, { view, signal }: ChallengeOptions):
       view.progress(Math.min(1, ms / step.duration_ms));
       if (ms >= step.duration_ms && frames.length >= step.min_frames) break;
       if (ms > longestStepMs) throw new Ended("interrupted");
-      due = interval * (Math.floor(ms / interval) + 1); // a slow phone skips frames
+      due = step.interval_ms * (Math.floor(ms / step.interval_ms) + 1); // a slow phone skips frames
     }
     return frames;
   };

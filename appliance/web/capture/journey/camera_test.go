@@ -72,23 +72,21 @@ func TestGuidance(t *testing.T) {
 			c.shoot(s[1])
 		}
 		c.setScene("")
+		c.until(showing("phase", "preview") + " || " + showing("advice", "manual") + " && " + clicking("#shutter") + " && false")
+		c.setScene("size: 0") // for the next page
 		c.click("#use")
 	}
 	advises([][2]string{
 		{"size: 0", "no_document"}, {"size: 0.5", "document_closer"}, {"size: 1.4", "document_back"}, {`filter: "brightness(0.25)"`, "dark"},
 		{`filter: "brightness(2)"`, "bright"}, {"hasGlare: true", "glare"}, {`filter: "blur(5px)"`, "blurred"}, {`filter: "blur(5px)", isShaking: true`, "steady"},
 	}...)
-	c.until(`document.body.dataset.state !== "document_front" && (sessionStorage.scene = '{"size": 0}')`)
 	c.proceed("selfie")
 	advises([][2]string{
 		{"size: 0", "no_face"}, {"size: 0.6", "face_closer"}, {"size: 2.3", "face_back"}, {"shift: 0.22", "face_centre"},
 		{"hasCompanion: true", "several_faces"}, {`filter: "brightness(0.15)"`, "dark"},
 	}...)
 	c.until(`document.body.dataset.state === "challenge"`)
-	requests := c.takeLog().Requests
-	if r := requests[len(requests)-1]; r.FacingMode != "user" {
-		t.Errorf("for a face the page asks for %+v", r)
-	}
+	c.until(showing("camera", "live") + ` && String(openCameras()) === "user"`)
 
 	const limit = 1_500_000
 	if size := ask[int](c.tab, `Promise.all([location.href, ...[...document.querySelectorAll("link[rel=stylesheet], script, #camera")]
