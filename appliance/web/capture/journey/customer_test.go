@@ -122,7 +122,7 @@ func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 		// The page may be left at any time, so its state goes through sessionStorage.
 		c.until(`sessionStorage.seen !== String(performance.timeOrigin) ? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
 			: !window.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
-			|| ` + clicking("#use") + ` || ` + clicking("[data-camera=live] ~ * #begin") + `
+			|| ` + clicking("#use") + ` || ` + clicking("[data-phase=intro] ~ * #begin") + `
 			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `)) && false`)
 		state := c.stored("state")
 		if states = append(states, state); state == goal {
