@@ -3,6 +3,7 @@ package journey_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"gatehouse/appliance/appliancetest"
@@ -45,6 +46,11 @@ func newHead(t *testing.T) *head.Head {
 func newCustomer(t *testing.T, d device, scene string) *customer {
 	t.Helper()
 	n := appliancetest.Start(t)
+	t.Cleanup(func() {
+		if lines := strings.Split(n.Log(), "\n"); t.Failed() {
+			t.Log("the end of the node's log:\n" + strings.Join(lines[max(0, len(lines)-20):], "\n"))
+		}
+	})
 	script, err := journey.Camera{Head: newHead(t), Document: appliancetest.Evidence(t).Document, IsPhone: d.isPhone}.Script()
 	if err != nil {
 		t.Fatal(err)
@@ -125,6 +131,9 @@ func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 			|| ` + clicking("#use") + ` || ` + clicking("[data-phase=intro] ~ * #begin") + `
 			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `)) && false`)
 		state := c.stored("state")
+		if state == "unavailable" && isStrict() {
+			c.t.Fatalf("the page is unavailable after %v", states)
+		}
 		if states = append(states, state); state == goal {
 			ask[any](c.tab, `delete sessionStorage.seen`)
 			return states, c.stored("usedButton") != ""
