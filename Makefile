@@ -30,11 +30,11 @@ SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './
                $(wildcard engine/document/layout/builtin/*.yaml) engine/document/layout/countries.txt go.mod go.sum
 
 # The race detector runs on every package except ALONE, which have no concurrency.
-# The SLOW ones take minutes with it, so they are left to 'make chaos'.
+# The SLOW ones take minutes with it, so they are left to 'make chaos'. The journeys cannot keep real time with it.
 ALONE       := gatehouse/engine/specimen gatehouse/engine/specimen/forgery gatehouse/engine/document gatehouse/store/audit gatehouse/store/audit/index
 SLOW        := gatehouse/appliance gatehouse/appliance/web/rest gatehouse/appliance/web/console gatehouse/appliance/ops/keyrotation gatehouse/appliance/kyc/facesearch gatehouse/appliance/kyc/measurement gatehouse/cluster \
                gatehouse/engine gatehouse/engine/face gatehouse/engine/picture gatehouse/store/state gatehouse/store/audit/segment
-RACED        = $(filter-out $(ALONE) $(SLOW),$(shell go list ./engine/... ./store/... ./cluster/... ./appliance/...))
+RACED        = $(filter-out $(ALONE) $(SLOW) gatehouse/appliance/web/capture/journey,$(shell go list ./engine/... ./store/... ./cluster/... ./appliance/...))
 
 OAPI        := github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2
 ESBUILD     := github.com/evanw/esbuild/cmd/esbuild@v0.28.2
@@ -237,8 +237,8 @@ field:
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
 
 # 'make chaos' takes an hour and a half on two cores. Each part is also a target of its own.
-.PHONY: chaos-generator chaos-backup chaos-sweeps chaos-races chaos-releases chaos-faults
-chaos: chaos-generator chaos-backup chaos-sweeps chaos-races chaos-releases chaos-faults
+.PHONY: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults
+chaos: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults
 
 # Applies a million random commands. They differ on every run, so this is the likeliest to fail.
 chaos-generator:
@@ -251,6 +251,12 @@ chaos-backup: assets
 # Runs all cases of the tests that 'make test' only samples (enginetest.Sweep).
 chaos-sweeps: assets
 	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run '^(TestReadsHundredSpecimens|TestCutOffOnTheRight|TestTwoHundredEngines|TestManyVerifications|TestVerificationsLeakNothing|TestCopies|TestHiddenCharacters)$$' ./engine ./engine/document ./appliance/kyc/measurement
+
+# Takes a simulated customer through the capture page in Chromium and Firefox, at desktop and phone
+# size. The challenge must pass in real time, so the machine should be idle.
+chaos-journeys: assets
+	@sh cmd/deps.sh test
+	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -count 1 -v ./appliance/web/capture/journey
 
 chaos-races: assets
 	@sh cmd/deps.sh test

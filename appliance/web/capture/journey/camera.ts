@@ -118,6 +118,7 @@ async function film(device: string, isDocument: boolean): Promise<MediaStream> {
   track.getSettings = () => ({ width, height, deviceId: device, facingMode: setup.isPhone ? device : undefined });
   open.add(track);
 
+  let hasDrawn = false;
   const draw = (): void => {
     const now = scene();
     if (track.readyState === "ended") return void open.delete(track);
@@ -126,7 +127,8 @@ async function film(device: string, isDocument: boolean): Promise<MediaStream> {
       track.stop();
       track.dispatchEvent(new Event("ended"));
     }
-    if (now.fault === "frozen") return;
+    if (now.fault === "frozen" && hasDrawn) return;
+    hasDrawn = true;
     c.reset();
     c.fillStyle = now.fault === "black" ? "#000" : "#6b5d50";
     c.fillRect(0, 0, width, height);

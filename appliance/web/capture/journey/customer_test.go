@@ -120,7 +120,8 @@ func (c *customer) takeLog() log {
 }
 
 // proceed does what the page asks until it shows the given state. It uses the manual shutter only if the page suggests
-// that, as it does when the machine is too busy for the detector. It returns the states that it saw, and whether it did.
+// that, as it does when the machine is too busy for the detector. It returns the states that it saw, and whether it
+// used that shutter.
 func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 	c.t.Helper()
 	const mostPages = 30 // with every retake and every try

@@ -63,14 +63,14 @@ func TestJourneyWithoutMoving(t *testing.T) {
 }
 
 type session struct {
-	State  string
-	Result struct {
+	State    string
+	Decision struct {
 		Assurance struct{ Presence string }
 		Reasons   []struct{ Code string }
 	}
 }
 
-func (s session) presence() string { return s.Result.Assurance.Presence }
+func (s session) presence() string { return s.Decision.Assurance.Presence }
 
 func (c *customer) decided() (s session) {
 	c.t.Helper()
