@@ -78,7 +78,8 @@ func TestGuidance(t *testing.T) {
 	}
 	advises([][2]string{
 		{"size: 0", "no_document"}, {"size: 0.5", "document_closer"}, {"size: 1.4", "document_back"}, {`filter: "brightness(0.25)"`, "dark"},
-		{`filter: "brightness(2)"`, "bright"}, {"hasGlare: true", "glare"}, {`filter: "blur(5px)"`, "blurred"}, {`filter: "blur(5px)", isShaking: true`, "steady"},
+		{`filter: "brightness(2)"`, "bright"}, {"hasGlare: true", "glare"}, {`filter: "blur(5px)"`, "blurred"},
+		{`filter: "blur(5px)", isShaking: true`, "steady"},
 	}...)
 	c.proceed("selfie")
 	advises([][2]string{

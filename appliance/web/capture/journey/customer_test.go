@@ -127,7 +127,8 @@ func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 	const mostPages = 30 // with every retake and every try
 	for range mostPages {
 		// The page may be left at any time, so its state goes through sessionStorage.
-		c.until(`sessionStorage.seen !== String(performance.timeOrigin) ? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
+		c.until(`sessionStorage.seen !== String(performance.timeOrigin)
+			? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
 			: !window.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
 			|| ` + clicking("#use") + ` || ` + clicking("[data-phase=intro] ~ * #begin") + `
 			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `)) && false`)

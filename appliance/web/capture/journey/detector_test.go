@@ -56,7 +56,8 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 		if err != nil || len(want) != 1 {
 			t.Fatalf("picture %d: the server finds %d faces: %v", i, len(want), err)
 		}
-		got := post(fmt.Sprintf(`((rgb) => new ImageData(Uint8ClampedArray.from({length: rgb.length / 3 * 4}, (_, i) => rgb.charCodeAt(i - (i >> 2))), %d))(atob(%q))`,
+		got := post(fmt.Sprintf(`((rgb) => new ImageData(
+			Uint8ClampedArray.from({length: rgb.length / 3 * 4}, (_, i) => rgb.charCodeAt(i - (i >> 2))), %d))(atob(%q))`,
 			p.Width, base64.StdEncoding.EncodeToString(p.Pix)))
 		if got == nil || len(*got) != 1 {
 			t.Fatalf("picture %d: the Worker finds %v", i, got)
