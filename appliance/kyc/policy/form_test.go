@@ -70,6 +70,7 @@ func TestEverySettingHasAField(t *testing.T) {
 // Typing what the form shows of a document into an empty one gives the same settings.
 func TestFormHoldsEveryValue(t *testing.T) {
 	const more = `minimum_age: 0
+reauthentication: {max_attempts: 3}
 capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}}}
 require_chip: [{type: passport, issuers: [AUT]}]
 four_eyes: {cooling_off_hours: 48, refuse_same_creator: true}
