@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/challenge"
+	"gatehouse/engine/face"
 	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -28,6 +29,9 @@ type runningTry struct {
 	// Model is the template space of the observations.
 	Model string                  `json:"model"`
 	Done  []challenge.Observation `json:"done"`
+	// Face is that of the frame which the verification compares with the selfie. It must be the challenge's person, or one
+	// frame of the victim would be enough.
+	Face *face.Template `json:"face,omitempty"`
 	// Step is the one that is due. Later ones are not drawn yet, so nobody can read them.
 	Step    challenge.Step `json:"step"`
 	ShownAt time.Time      `json:"shown_at"`

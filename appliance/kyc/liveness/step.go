@@ -16,7 +16,9 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine"
 	"gatehouse/engine/challenge"
+	"gatehouse/engine/face"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -137,10 +139,30 @@ func (s *Service) measure(ctx context.Context, p *progress, pack *modelset.Pack,
 	}
 	ctx = onnx.Claim{Owner: p.row.Tenant, Background: test == state.LoadTestTenant}.Context(ctx)
 	o, err = challenge.Measure(ctx, pack.Engine, p.running.Step, timed)
+	if err == nil && m.Step == 1 {
+		p.running.Face, err = embedLargestFace(ctx, pack.Engine, frames[o.Frontal])
+	}
 	if errors.Is(err, challenge.ErrFrames) || picture.IsRefusal(err) {
 		err = problem.New(problem.NotAPicture, "%v", err).WithField("frame").WithAdvice("send JPEG frames of about 640 px")
 	}
 	return o, "", err
+}
+
+// embedLargestFace returns the template of a frame as the verification will compute it, or nil if it has no usable face.
+func embedLargestFace(ctx context.Context, e *engine.Engine, frame []byte) (*face.Template, error) {
+	p, err := e.Decode(ctx, frame)
+	if err != nil {
+		return nil, err
+	}
+	found, err := e.Faces.Detect(ctx, p)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	t, err := e.Faces.Embed(ctx, p, &found[0])
+	if errors.Is(err, face.ErrDegenerate) {
+		return nil, nil
+	}
+	return &t, err
 }
 
 // chooseFrames picks a step's evidence. The first slot shows the customer facing the camera, and each further one a
@@ -186,5 +208,9 @@ func (s *Service) verdict(p *progress, pack *modelset.Pack) (challenge.Verdict, 
 	if err != nil {
 		return challenge.Verdict{}, err
 	}
-	return challenge.Judge(pack.Faces, p.running.Done, nil, challenge.Thresholds{Match: own.Thresholds[ruleset.Match]})
+	v, err := challenge.Judge(pack.Faces, p.running.Done, p.running.Face, challenge.Thresholds{Match: own.Thresholds[ruleset.Match]})
+	if v.Passed && p.running.Face == nil { // another pack might find a face there, which nobody has checked
+		v.Passed, v.Findings = false, []challenge.Finding{challenge.FaceLost}
+	}
+	return v, err
 }

@@ -62,6 +62,7 @@ func challengeFindings() []Label {
 		{string(challenge.FaceLost), "the face was often not visible"},
 		{string(challenge.SeveralPeople), "several people were in the picture"},
 		{string(challenge.PersonChanged), "the person changed"},
+		{string(challenge.NotTheSelfie), "the first frame shows another person than the others"},
 		{string(challenge.WrongMovement), "a movement was not the one asked for"},
 		{string(challenge.Flat), "the face turned like a flat picture"},
 		{string(challenge.WrongColours), "the face reflected other colours than were shown"},

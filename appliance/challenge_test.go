@@ -1,0 +1,179 @@
+package appliance_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/engine/challenge"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/specimen/head"
+)
+
+// takeChallenge answers one try of a session's challenge. The steps come from a fixed seed, so that the simulated
+// customer does the same in every run.
+func takeChallenge(t *testing.T, n *appliancetest.Node, in *appliance.Node, c access.Caller, id string, perform func(challenge.Step) []challenge.Frame) {
+	t.Helper()
+	store, proposer := *in.Records(), *in.Records().Proposer
+	proposer.Rand, store.Proposer = rand.NewChaCha8([32]byte{}), &proposer
+	s := liveness.New(&store, in.KYCConfig().Models, in.KYC().Policies)
+	st, err := s.Start(t.Context(), c, id, false)
+	for err == nil && st.State == liveness.Running {
+		step := challenge.Step{Kind: challenge.Kind(st.Step.Action), DurationMS: st.Step.DurationMS, IntervalMS: st.Step.IntervalMS}
+		for _, text := range st.Step.Colours {
+			rgb, _ := hex.DecodeString(text[1:])
+			step.Colours = append(step.Colours, challenge.Colour(rgb))
+		}
+		m, frames := liveness.Manifest{Nonce: st.Nonce, Step: st.Step.Number, Previous: st.Previous}, [][]byte{}
+		for _, f := range perform(step) {
+			sum := sha256.Sum256(f.JPEG)
+			m.Frames, frames = append(m.Frames, liveness.ManifestFrame{SHA256: hex.EncodeToString(sum[:]), AtMS: int(f.At.Milliseconds())}), append(frames, f.JPEG)
+		}
+		manifest, _ := json.Marshal(m)
+		n.Clock.Advance(5 * time.Second)
+		st, err = s.Step(t.Context(), c, id, manifest, frames)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// withLink returns a request for a session with consent and a capture link.
+func withLink(reference string) *appliancetest.Body {
+	return appliancetest.JSON(strings.Replace(appliancetest.Request(reference), "{", `{"capture":{},`, 1))
+}
+
+// wantPresence submits pictures, and checks the presence and the rules that held.
+func wantPresence(t *testing.T, c *appliancetest.Client, id string, document, selfie []byte, presence string, want ...string) {
+	t.Helper()
+	c.Put(t, id, "document_front", document).Want(t, 200)
+	c.Put(t, id, "selfie", selfie).Want(t, 200)
+	a := c.Decided(t, c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil))
+	if state, rules := outcome(t, c, id); a.Text(t, "decision.assurance.presence") != presence || !slices.Equal(rules, want) ||
+		state != map[bool]string{true: "approved", false: "review"}[len(want) == 0] {
+		t.Errorf("want %s and %v, got %s for %v\n%s", presence, want, state, rules, c.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Body)
+	}
+}
+
+func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
+	if enginetest.Pack(t).IsStarter() {
+		t.Skip("the starter pack's liveness model refuses the simulated customer")
+	}
+	n, in := inside(t)
+	n.Clock.Stop(t)
+	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, e := n.Home.Key(t, access.Operator, access.Reviewer), appliancetest.Evidence(t)
+	id, customer := c.Do(t, "POST", "/v1/sessions", withLink("1")).Want(t, 201).Text(t, "id"), head.NewCustomer(h, head.Lightings()[0], 1)
+	takeChallenge(t, n, in, callerOf(n.Home, c), id, func(step challenge.Step) []challenge.Frame {
+		frames, err := customer.Perform(step)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return frames
+	})
+	// Somebody else's document and selfie, which match each other.
+	other := appliancetest.Passport(t, appliancetest.Portrait(t, "samples/biden.jpg"), 8)
+	c.Put(t, id, "document_front", other).Want(t, 200)
+	c.Put(t, id, "selfie", e.Stranger).Want(t, 200)
+	a := c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)
+	for a.Text(t, "state") == "collecting" { // the selfie is a copy of the portrait, so it is asked for again
+		c.Put(t, id, "selfie", e.Stranger).Want(t, 200)
+		a = c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)
+	}
+	a = c.Decided(t, a)
+	if _, rules := outcome(t, c, id); !slices.Contains(rules, "presence.same_person.failed") || a.Text(t, "decision.assurance.presence") != "uploaded_photo" {
+		t.Fatalf("%v\n%s", rules, c.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Body)
+	}
+	at := "/v1/cases/" + a.Text(t, "case")
+	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
+	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"liveness_frame_1"}]}`)).Refused(t, "evidence-missing")
+	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`)).Want(t, 200)
+	c.Put(t, id, "liveness_frame_1", e.Stranger).Refused(t, "tries-used-up")
+	c.Put(t, id, "selfie", e.Selfie).Want(t, 200)
+	if a = c.Decided(t, c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)); a.Text(t, "decision.assurance.presence") != "challenge" {
+		t.Errorf("with the selfie of the challenge's person: %s", a.Body)
+	}
+}
+
+func TestPresence(t *testing.T) {
+	n, in := inside(t)
+	n.Clock.Stop(t)
+	home := n.TestTenant(t, "specimens")
+	c, branch := home.Key(t, access.Operator, access.Reviewer, access.Compliance, access.TenantAdmin), home.Key(t, access.Operator)
+	good := appliancetest.Outcome(t, "approved")
+	create := func(body *appliancetest.Body) string {
+		return c.Do(t, "POST", "/v1/sessions", body).Want(t, 201).Text(t, "id")
+	}
+	showing := func(frame []byte) func(challenge.Step) []challenge.Frame {
+		return func(challenge.Step) []challenge.Frame {
+			return slices.Repeat([]challenge.Frame{{JPEG: frame}}, challenge.MinFrames)
+		}
+	}
+
+	uploaded := create(withLink("uploaded"))
+	c.Put(t, uploaded, "liveness_frame_1", good).Want(t, 200)
+	wantPresence(t, c, uploaded, good, good, "uploaded_photo", "presence.sufficient.failed")
+
+	passed := create(withLink("passed"))
+	takeChallenge(t, n, in, callerOf(home, c), passed, showing(good))
+	wantPresence(t, c, passed, good, good, "challenge")
+
+	failed := create(withLink("failed"))
+	for range 3 {
+		takeChallenge(t, n, in, callerOf(home, c), failed, showing(appliancetest.Outcome(t, "liveness.doubtful")))
+	}
+	wantPresence(t, c, failed, good, good, "uploaded_photo", "presence.challenge.failed", "presence.sufficient.failed")
+	path := "/v1/sessions/" + failed
+	for _, part := range []string{"/result", "/report"} {
+		if a := c.Do(t, "GET", path+part, nil, "Purpose: review").Want(t, 200); bytes.Count(a.Body, []byte("wrong_movement")) != 3 {
+			t.Errorf("staff see %s", a.Body)
+		}
+	}
+	for _, a := range []*appliancetest.Response{branch.Do(t, "GET", path, nil), branch.Do(t, "GET", path+"/result", nil, "Purpose: verification")} {
+		if bytes.Contains(a.Want(t, 200).Body, []byte("presence.challenge")) || bytes.Contains(a.Body, []byte("movement")) {
+			t.Errorf("the branch sees %s", a.Body)
+		}
+	}
+	at := "/v1/cases/" + c.Do(t, "GET", path, nil).Text(t, "case")
+	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
+	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`)).Want(t, 200)
+	if st, err := in.KYC().Challenges.Status(t.Context(), callerOf(home, c), failed); err != nil || st.TriesLeft != 3 {
+		t.Errorf("after a reviewer has asked for another selfie: %+v, %v", st, err)
+	}
+
+	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "uploaded_photo")
+	settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {branch: attended}\n"})
+	if a := c.Do(t, "POST", "/v1/settings/trial", settings).Want(t, 200); strings.Count(a.Text(t, "differences"), "presence.insufficient") != 1 {
+		t.Errorf("dry run: %s", a.Body)
+	}
+	c.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {web: video}\n"})).Refused(t, "bad-document")
+	c.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
+	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("alone"))), good, good, "uploaded_photo", "presence.sufficient.failed")
+	attended := create(appliancetest.JSON(strings.Replace(appliancetest.Request("attended"), "{", `{"attended":true,`, 1)))
+	wantPresence(t, c, attended, good, good, "attended")
+	later := create(appliancetest.JSON(appliancetest.Request("later")))
+	for range 2 {
+		c.Do(t, "PUT", "/v1/sessions/"+later+"/attendance", nil).Want(t, 200)
+	}
+	wantPresence(t, c, later, good, good, "attended")
+	c.Do(t, "PUT", "/v1/sessions/"+uploaded+"/attendance", nil).Refused(t, "session-closed")
+
+	leaves := home.Leaves(t)
+	if counts := appliancetest.Counts(leaves); counts["liveness.attend"] != 2 || counts["liveness.start"] != 4 || counts["liveness.end"] != 4 ||
+		!slices.ContainsFunc(leaves, func(l appliancetest.Leaf) bool { return l.Data["assurance"] == "visual challenge" }) {
+		t.Errorf("the audit log has %v", counts)
+	}
+}

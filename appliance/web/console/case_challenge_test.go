@@ -1,0 +1,84 @@
+package console_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/liveness"
+)
+
+// failChallenge redeems a test tenant's capture link as an app does, and fails one try.
+func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, putPictures func()) {
+	t.Helper()
+	at, err := url.Parse(link)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var app struct{ Token string }
+	client := n.Dial(t, nil)
+	post := func(path string, body *appliancetest.Body, answer any) {
+		t.Helper()
+		r, _ := http.NewRequestWithContext(t.Context(), "POST", "https://"+n.Address()+path, bytes.NewReader(body.Bytes))
+		r.Header = http.Header{"Accept": {"application/json"}, "Content-Type": {body.Kind}}
+		if app.Token != "" {
+			r.Header.Set("Authorization", "Bearer "+app.Token)
+		}
+		a, err := client.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer a.Body.Close()
+		if err := json.NewDecoder(a.Body).Decode(answer); err != nil || a.StatusCode != http.StatusOK {
+			t.Fatalf("%s: %s, %v", path, a.Status, err)
+		}
+	}
+	post(at.Path, appliancetest.JSON(`{}`), &app)
+	putPictures()
+	var st liveness.Status
+	path, frame := "/capture/session/"+session+"/challenge", appliancetest.Outcome(t, "liveness.doubtful")
+	for post(path, appliancetest.JSON(`{"no_flash":true}`), &st); st.State == liveness.Running; {
+		entry := liveness.ManifestFrame{SHA256: fmt.Sprintf("%x", sha256.Sum256(frame))}
+		manifest, _ := json.Marshal(liveness.Manifest{Nonce: st.Nonce, Step: st.Step.Number, Previous: st.Previous,
+			Frames: slices.Repeat([]liveness.ManifestFrame{entry}, liveness.MinFrames)})
+		parts := slices.Repeat([]appliancetest.Part{{Name: "frame", Kind: "image/jpeg", Bytes: frame}}, liveness.MinFrames)
+		post(path+"/steps", appliancetest.Form(t, slices.Insert(parts, 0, appliancetest.Part{Name: "manifest", Bytes: manifest})...), &st)
+	}
+}
+
+func TestConsoleShowsPresence(t *testing.T) {
+	n := shared.Node(t)
+	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
+	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Operator, access.Reviewer, access.TenantAdmin)
+	p.get(t, "/console/settings").want(t, 200).has(t, "remote channels: web, app, phone", "Minimum presence")
+
+	p.get(t, newVerification).want(t, 200).has(t, "The customer is with me")
+	at := p.upload(t, "POST", newVerification, verificationForm(t, good, good, "attended", "yes")).want(t, 303).header.Get("Location")
+	if a := branch.Do(t, "GET", "/v1/sessions/"+find(t, at, `(ses_\w+)`)+"?wait=30s", nil); a.Text(t, "decision.assurance.presence") != "attended" {
+		t.Errorf("%s", a.Body)
+	}
+
+	// The customer fails a try, and staff finish the session.
+	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
+	id := made.Text(t, "id")
+	failChallenge(t, n, made.Text(t, "capture_link.url"), id, func() {
+		branch.Put(t, id, "document_front", good).Want(t, 200)
+		branch.Put(t, id, "document_back", good).Want(t, 200)
+		branch.Put(t, id, "selfie", good).Want(t, 200)
+	})
+	at = "/console/sessions/" + id + "/progress"
+	seen := field(t, p.get(t, at).want(t, 200).has(t, "The customer is with me").page, at, "seen")
+	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "attended": "yes"})).want(t, 303)
+	at = "/console/cases/" + branch.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Text(t, "case")
+	p.post(t, at+"/claim", nil).want(t, 303)
+	p.get(t, at).want(t, 200).has(t, "Failed: a movement was not the one asked for. Steps: ", "declined flashing colours", "facing the camera",
+		"presence from staff", "/pictures/liveness_frame_5")
+}
