@@ -71,7 +71,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 	}
 	n, in := inside(t)
 	n.Clock.Stop(t)
-	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
+	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/biden.jpg"), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,26 +84,14 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 		}
 		return frames
 	})
-	// Somebody else's document and selfie, which match each other.
-	other := appliancetest.Passport(t, appliancetest.Portrait(t, "samples/biden.jpg"), 8)
-	c.Put(t, id, "document_front", other).Want(t, 200)
-	c.Put(t, id, "selfie", e.Stranger).Want(t, 200)
-	a := c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)
-	for a.Text(t, "state") == "collecting" { // the selfie is a copy of the portrait, so it is asked for again
-		c.Put(t, id, "selfie", e.Stranger).Want(t, 200)
-		a = c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)
-	}
-	a = c.Decided(t, a)
-	if _, rules := outcome(t, c, id); !slices.Contains(rules, "presence.same_person.failed") || a.Text(t, "decision.assurance.presence") != "uploaded_photo" {
-		t.Fatalf("%v\n%s", rules, c.Do(t, "GET", "/v1/sessions/"+id+"/result", nil, "Purpose: review").Body)
-	}
-	at := "/v1/cases/" + a.Text(t, "case")
+	wantPresence(t, c, id, e.Document, e.Selfie, "uploaded_photo", "presence.same_person.failed", "presence.sufficient.failed")
+	at := "/v1/cases/" + c.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "case")
 	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
 	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"liveness_frame_1"}]}`)).Refused(t, "evidence-missing")
 	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`)).Want(t, 200)
 	c.Put(t, id, "liveness_frame_1", e.Stranger).Refused(t, "tries-used-up")
-	c.Put(t, id, "selfie", e.Selfie).Want(t, 200)
-	if a = c.Decided(t, c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)); a.Text(t, "decision.assurance.presence") != "challenge" {
+	c.Put(t, id, "selfie", e.Stranger).Want(t, 200)
+	if a := c.Decided(t, c.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)); a.Text(t, "decision.assurance.presence") != "challenge" {
 		t.Errorf("with the selfie of the challenge's person: %s", a.Body)
 	}
 }

@@ -487,6 +487,7 @@ func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 			Expected       *api.ExpectedIdentity
 			EarlierSession *string                `json:"earlier_session"`
 			Chip           *api.ChipReport        `json:"chip"`
+			Challenge      *[]api.ChallengeTry    `json:"challenge"`
 			Customer       *api.MonitoredCustomer `json:"monitored_customer"`
 		}{}
 		if err := json.Unmarshal(b, &kept); err != nil {
@@ -500,7 +501,7 @@ func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 			votes = session.RedactVotes(votes)
 		}
 		out := api.Result{Session: id, Document: kept.Document, Face: kept.Face, Review: reviewResponse(votes),
-			Screening: screeningResponse(kept.Screening, false), Test: ptrOrNil(c.Test != "")}
+			Challenge: kept.Challenge, Screening: screeningResponse(kept.Screening, false), Test: ptrOrNil(c.Test != "")}
 		x, err := s.Sessions.Get(r.Context(), c, id)
 		if err != nil {
 			return err
