@@ -46,6 +46,11 @@ func (l *link) ticket() string { return l.url[strings.LastIndex(l.url, "/")+1:] 
 
 func newDevice(t *testing.T, n *appliancetest.Node) *appliancetest.Device {
 	t.Helper()
+	t.Cleanup(func() {
+		if t.Failed() { // a device is not told the cause
+			t.Log(regexp.MustCompile(`.*"ERROR".*`).FindAllString(n.Log(), -1))
+		}
+	})
 	return &appliancetest.Device{HTTP: n.Dial(t, nil), Origin: "https://" + n.Appliance().CaptureAddress()}
 }
 
