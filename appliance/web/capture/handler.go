@@ -133,10 +133,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, to route) {
 				v.refuse(problem.New(problem.Internal, "the handler panicked"))
 			}
 		}
-		v.claim.release()
-		for _, release := range v.held {
-			release()
-		}
+		v.releaseAfter(0)
 		took := time.Since(start)
 		h.Metrics.ObserveRequest(v.route, v.status, took)
 		h.Log.Log(context.Background(), slog.LevelDebug, "request", "request", v.id, "route", v.route, "status", v.status,

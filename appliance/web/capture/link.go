@@ -2,6 +2,7 @@ package capture
 
 import (
 	"crypto/rand"
+	"errors"
 	"net/http"
 
 	"gatehouse/appliance/base/problem"
@@ -66,6 +67,12 @@ func (v *visit) showLink() error {
 }
 
 func (v *visit) redeem() error {
+	// Wait for the body only if the link is genuine. Whether it is used depends on the device, which the body names.
+	if _, err := v.Tickets.Peek(v.r.Context(), v.visitOfLink("")); err != nil {
+		if d, ok := errors.AsType[*tickets.Denial](err); !ok || d.Reason == tickets.Unknown {
+			return err
+		}
+	}
 	f, err := v.readFields()
 	if err != nil {
 		return err

@@ -112,7 +112,6 @@ func (v *visit) refuse(err error) {
 	if r == errTooMany || r == errUnavailable {
 		v.w.Header().Set("Retry-After", strconv.Itoa(int(max(retryAfter, p.After).Seconds())))
 	}
-	v.claim.release()
 	v.drain()
 	if v.wantsJSON() {
 		err = v.sendJSON(r.status, r)
@@ -129,9 +128,10 @@ func (v *visit) refuse(err error) {
 const maxDrain = 16 << 20
 
 // drain discards the rest of a refused body. A browser that is cut off while it uploads shows an error of its own in
-// place of our page.
+// place of our page. Meanwhile the request counts only against its address, so that slow strangers cannot fill the node.
 func (v *visit) drain() {
-	if v.admitted && (v.body.n > 0 || v.r.Header.Get("Expect") == "") {
+	if len(v.held) > 0 && (v.body.n > 0 || v.r.Header.Get("Expect") == "") {
+		v.releaseAfter(1)
 		_, _ = io.CopyN(io.Discard, v.body, maxDrain) // the response is written however this ends
 	}
 }

@@ -40,8 +40,7 @@ type visit struct {
 	id, route string
 	body      *body
 	claim     claim
-	held      []func() // releases the request's places in the limiters
-	admitted  bool     // by the limits of the address and the node
+	held      []func() // releases the request's places in the limiters, of which the address's is the first
 	caller    tickets.Caller
 	chosen    string // the language that this request chooses
 	status    int    // 0 until the response is written
@@ -59,7 +58,7 @@ func (v *visit) admit(needs need) error {
 		}
 		return errTooMany
 	}
-	if v.admitted = v.acquire(v.node, ""); !v.admitted {
+	if !v.acquire(v.node, "") {
 		return errTooMany
 	}
 	if needs == nothing {
@@ -95,6 +94,15 @@ func (v *visit) acquire(l *limiter, key string) bool {
 		v.held = append(v.held, release)
 	}
 	return ok
+}
+
+// releaseAfter gives up the request's memory, and all but its first keep places in the limiters.
+func (v *visit) releaseAfter(keep int) {
+	v.claim.release()
+	for _, release := range v.held[keep:] {
+		release()
+	}
+	v.held = v.held[:keep]
 }
 
 // isForged reports whether another site made a browser send this request. It differs from
