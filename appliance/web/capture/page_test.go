@@ -130,7 +130,8 @@ func TestHeadersAndAssets(t *testing.T) {
 		url := find(t, page, pattern)
 		plain := app.Do(t, "GET", url, nil, "Accept-Encoding: gzip;q=0").Want(t, 200)
 		packed := app.Do(t, "GET", url, nil, "Accept-Encoding: br, gzip").Want(t, 200)
-		if packed.Header.Get("Content-Encoding") != "gzip" || len(packed.Body) >= len(plain.Body) || !strings.Contains(plain.Header.Get("Cache-Control"), "immutable") {
+		if packed.Header.Get("Content-Encoding") != "gzip" || len(packed.Body) >= len(plain.Body) ||
+			!strings.Contains(plain.Header.Get("Cache-Control"), "immutable") {
 			t.Errorf("%s: %v, %v", url, plain.Header, packed.Header)
 		}
 		total += len(packed.Body)
