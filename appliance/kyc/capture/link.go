@@ -85,11 +85,15 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r session.Request
 // Issue returns a new link for an open session, and revokes the link and the token before it. A repeated request returns
 // the session's newest link.
 func (s *Service) Issue(ctx context.Context, c access.Caller, id string, life time.Duration, idem *proposal.Idempotency) (*Link, error) {
-	t, err := s.newLink(life)
-	if err != nil {
+	if _, err := s.sessions.Get(ctx, c, id); err != nil {
 		return nil, err
 	}
-	if _, err := s.sessions.Get(ctx, c, id); err != nil {
+	return s.issue(ctx, c, id, life, idem)
+}
+
+func (s *Service) issue(ctx context.Context, c access.Caller, id string, life time.Duration, idem *proposal.Idempotency) (*Link, error) {
+	t, err := s.newLink(life)
+	if err != nil {
 		return nil, err
 	}
 	if err := s.sessions.CheckNotErased(ctx, c, id); err != nil {
@@ -125,7 +129,7 @@ func (s *Service) Move(ctx context.Context, c Caller) (*Link, error) {
 	if l, err := s.Pending(c.Caller, c.Session); err != nil || l != nil && l.Expires.Sub(s.store.Now()) > DefaultLife/3 {
 		return l, err
 	}
-	l, err := s.Issue(ctx, c.Caller, c.Session, DefaultLife, nil)
+	l, err := s.issue(ctx, c.Caller, c.Session, DefaultLife, nil)
 	return l, s.explain(c, err)
 }
 
