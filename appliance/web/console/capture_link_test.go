@@ -73,8 +73,9 @@ func TestSendLinkInBrowser(t *testing.T) {
 	b.reach("capture-new", `document.querySelector("[name=expires_in]")`)
 	b.click("#verification button")
 	b.reach("capture-link", `document.querySelector(".qr")`)
-	link := p.get(t, "/console/sessions/"+find(t, p.get(t, "/console/sessions").page, `/console/sessions/(ses_\w+)`)+"/progress").page
-	step := asCustomer(t, n, find(t, link, `id="link">([^<]+)`))
+	b.goTo(ask[string](b, `location.pathname`)) // the check has stopped the refreshing
+	b.until(`document.getElementById("link")`)
+	step := asCustomer(t, n, ask[string](b, `document.getElementById("link").textContent`))
 	b.until(`document.querySelector(".qr")?.checkVisibility() === false`)
 	step("staff")
 	b.reach("capture-staff", `document.getElementById("retake")`)
