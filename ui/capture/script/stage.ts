@@ -57,7 +57,7 @@ export class Stage {
     for (const e of Array.from(document.querySelectorAll<HTMLElement>("[data-in]"))) e.hidden = !e.dataset.in?.split(" ").includes(phase);
     const buttons = Array.from(document.querySelectorAll<HTMLElement>(".actions .primary"));
     for (const b of buttons) b.setAttribute("aria-disabled", String(phase === "starting" || phase === "sending"));
-    if (focused?.closest("[hidden]")) (buttons.find((b) => !b.closest("[hidden]")) ?? element("#title")).focus({ preventScroll: true });
+    if (focused?.closest("[hidden]")) (buttons.find((b) => !b.closest("[hidden]")) ?? element<HTMLElement>("#title")).focus({ preventScroll: true });
     delete this.box.dataset.advice;
     this.hint("");
   }
