@@ -81,6 +81,6 @@ export function watch(): void {
   const expiry = document.querySelector<HTMLFormElement>("#expiry");
   // Every request extends the token, so a page that polls needs no warning.
   if (state === "checking") poll(700);
-  else if (state === "unavailable" || document.querySelector("#qr")) poll(2000);
+  else if (document.querySelector("#qr")) poll(2000);
   else if (expiry && state !== "staff_asked") watchExpiry(expiry);
 }
