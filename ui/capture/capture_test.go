@@ -112,7 +112,8 @@ func TestEveryStateRendersInEveryLanguage(t *testing.T) {
 			for _, v := range []*View{full, other, {State: s, Root: "/"}} {
 				v.Language = code
 				html := render(t, p, v)
-				if strings.Count(html, "<h1") != 1 || !strings.Contains(html, `<html lang="`+code+`"`) || strings.Contains(html, `dir="rtl"`) != (code == "ar") {
+				if strings.Count(html, "<h1") != 1 || !strings.Contains(html, `<html lang="`+code+`"`) ||
+					strings.Contains(html, `dir="rtl"`) != (code == "ar") {
 					t.Errorf("%s in %s lacks its heading, language or direction", s, code)
 				}
 				if found := forbidden.FindString(html); found != "" {
@@ -238,7 +239,8 @@ func TestEveryColourIsReadable(t *testing.T) {
 		brand := colour{uint8(i >> 8 * 17), uint8(i >> 4 & 15 * 17), uint8(i & 15 * 17)}
 		for surface, sunken := range map[colour]colour{light: {0xf3, 0xf5, 0xf8}, dark: {0x1d, 0x26, 0x31}} {
 			p := newPalette(brand, surface)
-			text := min(p.onSolid.contrast(p.solid), p.onSolid.contrast(p.hover), p.accent.contrast(surface), p.accent.contrast(p.soft), p.accent.contrast(sunken))
+			text := min(p.onSolid.contrast(p.solid), p.onSolid.contrast(p.hover),
+				p.accent.contrast(surface), p.accent.contrast(p.soft), p.accent.contrast(sunken))
 			if text < 4.5 || p.edge.contrast(surface) < 3 {
 				t.Fatalf("%s on %s gives %s", brand, surface, p)
 			}

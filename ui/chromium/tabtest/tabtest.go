@@ -146,7 +146,9 @@ func (b *Tab) Until(expression string) {
 	testwait.Until(b.t, func() bool {
 		holds, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`document.readyState === "complete" && !!(`+expression+")"))
 		return err == nil && holds
-	}, func() string { return expression + ", at\n" + Ask[string](b, `location.href + "\n" + document.body.innerText`) })
+	}, func() string {
+		return expression + ", at\n" + Ask[string](b, `location.href + "\n" + document.body.innerText`)
+	})
 }
 
 // See waits until an element that matches the selector is visible.
