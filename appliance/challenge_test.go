@@ -37,7 +37,8 @@ func takeChallenge(t *testing.T, n *appliancetest.Node, in *appliance.Node, c ac
 		m, frames := liveness.Manifest{Nonce: st.Nonce, Step: st.Step.Number, Previous: st.Previous}, [][]byte{}
 		for _, f := range perform(step) {
 			sum := sha256.Sum256(f.JPEG)
-			m.Frames, frames = append(m.Frames, liveness.ManifestFrame{SHA256: hex.EncodeToString(sum[:]), AtMS: int(f.At.Milliseconds())}), append(frames, f.JPEG)
+			m.Frames = append(m.Frames, liveness.ManifestFrame{SHA256: hex.EncodeToString(sum[:]), AtMS: int(f.At.Milliseconds())})
+			frames = append(frames, f.JPEG)
 		}
 		manifest, _ := json.Marshal(m)
 		n.Clock.Advance(5 * time.Second)

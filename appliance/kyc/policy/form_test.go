@@ -71,6 +71,7 @@ func TestEverySettingHasAField(t *testing.T) {
 func TestFormHoldsEveryValue(t *testing.T) {
 	const more = `minimum_age: 0
 reauthentication: {max_attempts: 3}
+minimum_presence: {capture_link: attended, branch: attended, paper: photo, phone: challenge, web: challenge, app: challenge}
 capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}}}
 require_chip: [{type: passport, issuers: [AUT]}]
 four_eyes: {cooling_off_hours: 48, refuse_same_creator: true}

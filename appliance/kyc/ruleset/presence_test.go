@@ -57,7 +57,8 @@ func TestMinimumPresence(t *testing.T) {
 func TestChallengeNeverRejects(t *testing.T) {
 	low := 0.1
 	failed := append(withPresence(), engine.Signal{Name: ruleset.Challenge, Status: engine.Failed},
-		engine.Signal{Name: ruleset.ChallengePerson, Status: engine.Failed, Value: &low}, engine.Signal{Name: ruleset.PresenceSufficient, Status: engine.Failed})
+		engine.Signal{Name: ruleset.ChallengePerson, Status: engine.Failed, Value: &low},
+		engine.Signal{Name: ruleset.PresenceSufficient, Status: engine.Failed})
 	for _, c := range []struct {
 		when    string
 		signals []engine.Signal

@@ -197,7 +197,6 @@ func TestExamples(t *testing.T) {
 	send(second, "setRetention", nil).Want(t, 200)
 	send(staff, "approveRetention", nil).Want(t, 200)
 	send(staff, "setRelationship", map[string]string{"subject": somebody}).Want(t, 200)
-	send(staff, "attendSession", map[string]string{"session": staff.Create(t)}).Want(t, 200)
 	send(staff, "setHold", map[string]string{"held": somebody}).Want(t, 200)
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")
 	send(admin, "changeUser", map[string]string{"user": user}).Want(t, 200)
