@@ -26,6 +26,12 @@ func asCustomer(t *testing.T, n *appliancetest.Node, link string) func(step stri
 	return func(step string) { post(n.As(started.Text(t, "token")), started.Text(t, "session_url")+"/"+step) }
 }
 
+// sendsLink creates a session with a link, and replaces the link.
+func sendsLink(t *testing.T, p *person) {
+	at := p.upload(t, "POST", sendLink, uploadForm(t, map[string]string{"key": "k", "expires_in": "900"})).want(t, 303).header.Get("Location")
+	p.post(t, strings.TrimSuffix(at, "progress")+"link", url.Values{"expires_in": {"900"}}).want(t, 303)
+}
+
 // Staff send a link, replace it, and finish for a customer who asks for them before consenting.
 func TestSendLink(t *testing.T) {
 	n := shared.Node(t)

@@ -111,6 +111,7 @@ func TestWithoutScript(t *testing.T) {
 		}
 	})
 	t.Run("upload, blocklist and export", func(t *testing.T) { dailyTasks(t, p, home) })
+	t.Run("capture link", func(t *testing.T) { sendsLink(t, p) })
 	t.Run("retention", func(t *testing.T) { retention(t, p, home, id.WithKind(id.Session, cases[3])) })
 	t.Run("rules and settings", func(t *testing.T) { policies(t, p, home) })
 	t.Run("tariff", func(t *testing.T) {

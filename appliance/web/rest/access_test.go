@@ -260,6 +260,10 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			have["list"], have["version"] = strings.ToLower(r.Operation), all.PrepareList(t, r)
 		}
 		path, body, headers := appliancetest.Example(t, r, have)
+		if r.Operation == "issueCaptureLink" || r.Operation == "recordConsent" { // a link would make the shared session need the challenge
+			linked := all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
+			path = strings.Replace(path, have["session"], linked, 1)
+		}
 		if r.Operation == "submitSession" {
 			all.Put(t, have["session"], "selfie", appliancetest.Evidence(t).Selfie).Want(t, 200)
 		}
