@@ -70,7 +70,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 			c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(expecting("", bad))).Refused(t, "bad-value")
 		}
 		a := verdict(t, c, expecting("1", `{"name":"Muller, Hans","birth_date":"1974-08-12"}`), passport)
-		if a.Text(t, "decision.assurance.document") != "visual" || a.Text(t, "decision.assurance.presence") != "uploaded_photo" {
+		if a.Text(t, "decision.assurance.document") != "visual" || a.Text(t, "decision.assurance.presence") != "photo" {
 			t.Errorf("assurance: %s", a.Text(t, "decision.assurance"))
 		}
 		a = verdict(t, c, expecting("1", `{"name":"Marta Lindqvist","birth_date":"1974-12-08"}`), passport,

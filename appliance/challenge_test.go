@@ -85,7 +85,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 		}
 		return frames
 	})
-	wantPresence(t, c, id, e.Document, e.Selfie, "uploaded_photo", "presence.same_person.failed", "presence.sufficient.failed")
+	wantPresence(t, c, id, e.Document, e.Selfie, "photo", "presence.same_person.failed", "presence.sufficient.failed")
 	at := "/v1/cases/" + c.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "case")
 	c.Do(t, "POST", at+"/claim", nil).Want(t, 200)
 	c.Do(t, "POST", at+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"liveness_frame_1"}]}`)).Refused(t, "evidence-missing")
@@ -114,7 +114,7 @@ func TestPresence(t *testing.T) {
 
 	uploaded := create(withLink("uploaded"))
 	c.Put(t, uploaded, "liveness_frame_1", good).Want(t, 200)
-	wantPresence(t, c, uploaded, good, good, "uploaded_photo", "presence.sufficient.failed")
+	wantPresence(t, c, uploaded, good, good, "photo", "presence.sufficient.failed")
 
 	passed := create(withLink("passed"))
 	takeChallenge(t, n, in, callerOf(home, c), passed, showing(good))
@@ -124,7 +124,7 @@ func TestPresence(t *testing.T) {
 	for range 3 {
 		takeChallenge(t, n, in, callerOf(home, c), failed, showing(appliancetest.Outcome(t, "liveness.doubtful")))
 	}
-	wantPresence(t, c, failed, good, good, "uploaded_photo", "presence.challenge.failed", "presence.sufficient.failed")
+	wantPresence(t, c, failed, good, good, "photo", "presence.challenge.failed", "presence.sufficient.failed")
 	path := "/v1/sessions/" + failed
 	for _, part := range []string{"/result", "/report"} {
 		if a := c.Do(t, "GET", path+part, nil, "Purpose: review").Want(t, 200); bytes.Count(a.Body, []byte("wrong_movement")) != 3 {
@@ -143,14 +143,14 @@ func TestPresence(t *testing.T) {
 		t.Errorf("after a reviewer has asked for another selfie: %+v, %v", st, err)
 	}
 
-	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "uploaded_photo")
+	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("as before"))), good, good, "photo")
 	settings := appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {branch: attended}\n"})
 	if a := c.Do(t, "POST", "/v1/settings/trial", settings).Want(t, 200); strings.Count(a.Text(t, "differences"), "presence.insufficient") != 1 {
 		t.Errorf("dry run: %s", a.Body)
 	}
 	c.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\nminimum_presence: {web: video}\n"})).Refused(t, "bad-document")
 	c.Do(t, "POST", "/v1/settings", settings).Want(t, 200)
-	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("alone"))), good, good, "uploaded_photo", "presence.sufficient.failed")
+	wantPresence(t, c, create(appliancetest.JSON(appliancetest.Request("alone"))), good, good, "photo", "presence.sufficient.failed")
 	attended := create(appliancetest.JSON(strings.Replace(appliancetest.Request("attended"), "{", `{"attended":true,`, 1)))
 	wantPresence(t, c, attended, good, good, "attended")
 	later := create(appliancetest.JSON(appliancetest.Request("later")))

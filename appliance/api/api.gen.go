@@ -1166,9 +1166,9 @@ type Assurance struct {
 	// Example: visual
 	Document string `json:"document"`
 
-	// Presence What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo` (before version 3 `uploaded_photo`): a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check
+	// Presence What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check
 	//
-	// Example: uploaded_photo
+	// Example: photo
 	Presence string `json:"presence"`
 
 	// Waived Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA

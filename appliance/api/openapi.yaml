@@ -20,8 +20,7 @@ info:
     Unknown members and query parameters are refused.
 
     **Versions.** This is version 3: send `Gatehouse-Version: 3` with every request. Version 2
-    differs in two values: it shows a cancelled session as `expired`, and the presence `photo`
-    as `uploaded_photo`. A
+    differs only in showing a cancelled session as `expired`. A
     client that sends no version gets the answers of version 1, without the members
     added since, and its sessions ask for no retakes.
 
@@ -5456,7 +5455,7 @@ components:
       properties:
         document: {type: string, description: "How the document was checked. `visual`: from pictures, which a good forgery passes. `chip`: the issuer's signature proves its data and the portrait that the selfie was compared with. `none`: a re-authentication", example: visual}
         cloning_excluded: {type: boolean, description: "Only with `chip`. `true`: the chip answered the session's nonce. `false`: the data may have been copied from the chip at any time"}
-        presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo` (before version 3 `uploaded_photo`): a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: uploaded_photo}
+        presence: {type: string, description: "What shows that the person was there. `challenge`: the person of the selfie passed the challenge. `attended`: staff vouch for it. `photo`: a photograph that the client supplied, with passive liveness. `none`: nothing, in a document check", example: photo}
         waived: {type: array, items: {type: string}, description: "Checks that failed and were waived. `specimen`: the document is a specimen, and the node runs with `--accept-specimens` or the tenant is for tests. `test_csca`: likewise, the chip was signed under the public test CSCA"}
     ChallengeTry:
       type: object

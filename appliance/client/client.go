@@ -42,8 +42,8 @@ type Config struct {
 	// Version1 requests the responses of API version 1, as release 0.2.0 returned them: without retakes,
 	// withheld reasons and fields that were added since.
 	Version1 bool
-	// Version3 requests the responses of API version 3, which has the state "cancelled" and the presence
-	// "photo". The default is version 2, so that a program meets no value that it was not written for.
+	// Version3 requests the responses of API version 3, which has the state "cancelled". The default is
+	// version 2, so that a program meets no value that it was not written for.
 	Version3 bool
 }
 

@@ -242,7 +242,8 @@ func (f *flags) set() *flag.FlagSet {
 			"a part of N MRZs instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue "+
 			"with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys), or verify N cases of each kind instead of 50 "+
 			"drawn ones and all people and specimens (decisions) or 24 (chips), or simulate N people instead of all (challenge)")
-	fs.Uint64Var(&f.seed, "seed", 0, "invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
+	fs.Uint64Var(&f.seed, "seed", 0,
+		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
 	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions)")
 	fs.BoolVar(&f.long, "long", false, "all at 1,000,000 rows too: hours (gallery, graph); 10,000,000 events (audit)")

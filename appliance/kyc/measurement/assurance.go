@@ -9,8 +9,7 @@ type Assurance struct {
 	Document string `json:"document"`
 	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
 	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
-	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, but with UploadedPhoto for a photo,
-	// as earlier releases wrote and read it.
+	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
 	Presence string `json:"presence"`
 	// Waived lists the checks that failed and were waived by the operator.
 	Waived []string `json:"waived,omitempty"`
@@ -18,16 +17,17 @@ type Assurance struct {
 
 // These are the values of an Assurance.
 const (
-	VisualCheck   = "visual"         // pictures of the document were checked
-	ChipCheck     = "chip"           // the issuer's signature proves the document's data and portrait
-	UploadedPhoto = "uploaded_photo" // the caller supplied a photo, which was checked for passive liveness
-	NotChecked    = "none"           // the kind of session has no document, or no selfie
+	VisualCheck   = "visual" // pictures of the document were checked
+	ChipCheck     = "chip"   // the issuer's signature proves the document's data and portrait
+	NotChecked    = "none"   // the kind of session has no document, or no selfie
 	SpecimenCheck = "specimen"
 	TestCSCA      = "test_csca" // the chip was signed under the test CSCA, whose key is public
 )
 
 // PictureAssurance returns the assurance of a decision that is based on uploaded pictures alone.
-func PictureAssurance() Assurance { return Assurance{Document: VisualCheck, Presence: UploadedPhoto} }
+func PictureAssurance() Assurance {
+	return Assurance{Document: VisualCheck, Presence: ruleset.PresencePhoto}
+}
 
 // IsCloningExcluded reports whether the chip is proven to be the original.
 func (a Assurance) IsCloningExcluded() bool { return a.CloningExcluded != nil && *a.CloningExcluded }
@@ -44,7 +44,7 @@ func (a Assurance) String() string {
 		document = "by its chip (cloning not excluded)"
 	}
 	switch presence {
-	case UploadedPhoto, ruleset.PresencePhoto:
+	case ruleset.PresencePhoto:
 		presence = "an uploaded photograph"
 	case ruleset.PresenceAttended:
 		presence = "staff, who attended the customer"

@@ -33,18 +33,6 @@ func (s *Server) responseOptionsFor(r *http.Request) responseOptions {
 	return responseOptions{said, true, usesVersion3(r), test}
 }
 
-// presence returns a presence as the client's version names it. Stored results have either name for a photo.
-func (o responseOptions) presence(stored string) string {
-	const photo, photoBeforeVersion3 = "photo", "uploaded_photo"
-	switch {
-	case stored != photo && stored != photoBeforeVersion3:
-		return stored
-	case o.version3:
-		return photo
-	}
-	return photoBeforeVersion3
-}
-
 // sessionResponse converts a session to its API form.
 func sessionResponse(x *session.Session, said responseOptions) api.Session {
 	out := api.Session{
@@ -159,7 +147,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 		out.Evidence = &d.Evidence
 	}
 	out.Settings, out.NotScreened = ptrOrNil(d.Settings), ptrOrNil(d.NotScreened())
-	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: said.presence(d.Assurance.Presence)}
+	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
 	if len(d.Assurance.Waived) > 0 {
 		out.Assurance.Waived = &d.Assurance.Waived
 	}
