@@ -15,7 +15,8 @@ func TestCaptureLinkCommands(t *testing.T) {
 			t.Errorf("%s: %+v", bad, o)
 		}
 	}
-	for command, sent := range map[string]string{"create --capture": `{"capture":{},"kind":"identity"}`, "link ses_1 --qr --expires-in 2h": `{"expires_in":7200}`} {
+	for command, sent := range map[string]string{"create --capture": `{"capture":{},"kind":"identity"}`,
+		"link ses_1 --qr --expires-in 2h": `{"expires_in":7200}`} {
 		o := n.do(t, words("session "+command)...)
 		if o.code != 0 || strings.TrimSpace(n.last(t).body) != sent || !strings.Contains(o.stdout, link["url"]) ||
 			strings.Contains(o.stdout, "█") != strings.Contains(command, "--qr") {
