@@ -72,7 +72,7 @@ func TestSendLink(t *testing.T) {
 
 // The page follows the customer without a reload by hand.
 func TestSendLinkInBrowser(t *testing.T) {
-		n := shared.Node(t)
+	n := shared.Node(t)
 	p := employ(t, n, n.TestTenant(t, "specimens"), "Otto", access.Operator)
 	b := open(t, n, p)
 	b.goTo(sendLink)
