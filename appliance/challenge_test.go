@@ -97,6 +97,46 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 	}
 }
 
+// The frame that the verification compares with the selfie must show the person who has performed the challenge.
+func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
+	n, in := inside(t)
+	n.Clock.Stop(t)
+	seat := func(sample string) *head.Customer {
+		h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, sample), 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return head.NewCustomer(h, head.Lightings()[0], 1)
+	}
+	performer, c := seat("samples/biden.jpg"), n.Home.Key(t, access.Operator)
+	victim, err := seat("samples/obama.jpg").Perform(challenge.Movement(challenge.TurnLeft))
+	if err != nil {
+		t.Fatal(err)
+	}
+	id, caller := c.Do(t, "POST", "/v1/sessions", withLink("1")).Want(t, 201).Text(t, "id"), callerOf(n.Home, c)
+	takeChallenge(t, n, in, caller, id, func(step challenge.Step) []challenge.Frame {
+		frames, err := performer.Perform(step)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if victim != nil {
+			frames[0].JPEG, victim = victim[0].JPEG, nil
+		}
+		return frames
+	})
+	row, err := in.Records().Session(caller.Tenant, id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	tries, err := in.Records().ChallengeTries(row)
+	isOfPerson := func(f string) bool {
+		return f == string(challenge.NotTheSelfie) || f == string(challenge.PersonChanged)
+	}
+	if err != nil || row.Challenge.Passed || !slices.ContainsFunc(tries[0].Findings, isOfPerson) {
+		t.Errorf("%+v, %v", tries, err)
+	}
+}
+
 func TestPresence(t *testing.T) {
 	n, in := inside(t)
 	n.Clock.Stop(t)

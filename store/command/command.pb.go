@@ -7697,6 +7697,7 @@ type Ticket struct {
 	Claim         []byte                 `protobuf:"bytes,6,opt,name=claim,proto3" json:"claim,omitempty"`                                      // SHA-256 of the value with which the holder may repeat its request
 	NoBack        bool                   `protobuf:"varint,7,opt,name=no_back,json=noBack,proto3" json:"no_back,omitempty"`                     // the customer says that the document has no back
 	StaffAskedNs  int64                  `protobuf:"varint,8,opt,name=staff_asked_ns,json=staffAskedNs,proto3" json:"staff_asked_ns,omitempty"` // 0: the customer does not wait for staff
+	Requests      uint32                 `protobuf:"varint,9,opt,name=requests,proto3" json:"requests,omitempty"`                               // the customer's moves and requests for staff since the bank's last link
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7783,6 +7784,13 @@ func (x *Ticket) GetNoBack() bool {
 func (x *Ticket) GetStaffAskedNs() int64 {
 	if x != nil {
 		return x.StaffAskedNs
+	}
+	return 0
+}
+
+func (x *Ticket) GetRequests() uint32 {
+	if x != nil {
+		return x.Requests
 	}
 	return 0
 }
@@ -14914,7 +14922,7 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\xf6\x01\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\x92\x02\n" +
 	"\x06Ticket\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\"\n" +
 	"\rlink_until_ns\x18\x02 \x01(\x03R\vlinkUntilNs\x12\x16\n" +
@@ -14924,7 +14932,8 @@ const file_command_proto_rawDesc = "" +
 	"redeemedNs\x12\x14\n" +
 	"\x05claim\x18\x06 \x01(\fR\x05claim\x12\x17\n" +
 	"\ano_back\x18\a \x01(\bR\x06noBack\x12$\n" +
-	"\x0estaff_asked_ns\x18\b \x01(\x03R\fstaffAskedNs\"T\n" +
+	"\x0estaff_asked_ns\x18\b \x01(\x03R\fstaffAskedNs\x12\x1a\n" +
+	"\brequests\x18\t \x01(\rR\brequests\"T\n" +
 	"\tIssueLink\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x19\n" +

@@ -108,6 +108,15 @@ func dropRunningChallenge(s *command.Session) {
 	}
 }
 
+// revokeChallenge ends a running try and withdraws a pass. Used tries stay used, because a customer can ask for a new link.
+func revokeChallenge(s *command.Session) {
+	dropRunningChallenge(s)
+	if c := s.Challenge; c.GetPassed() {
+		c.Passed = false
+		c.Revision++
+	}
+}
+
 // renewChallenge grants new tries for a challenge that was not passed.
 func renewChallenge(s *command.Session) {
 	if c := s.Challenge; c != nil && !c.Passed {

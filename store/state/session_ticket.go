@@ -19,7 +19,16 @@ const (
 	TicketLife = 4 * time.Hour
 	// StaffWait is how long a session stays open for staff, so that the customer can call or come on the next day.
 	StaffWait = 24 * time.Hour
+	// MaxTicketRequests limits a customer's moves and requests for staff, because each writes to the audit log.
+	MaxTicketRequests = 20
 )
+
+// MayMove reports whether the customer can still get a link for another device.
+func MayMove(t *command.Ticket) bool { return t.GetRequests() < MaxTicketRequests }
+
+// MayResume reports whether the customer can withdraw a request for staff. Asking is never refused, so that there is
+// always a way out, but a request above the limit is final.
+func MayResume(t *command.Ticket) bool { return t.GetRequests() <= MaxTicketRequests }
 
 // SupportsTickets reports whether every node knows capture links.
 func (v *View) SupportsTickets() bool { return v.Version() >= sinceTickets }
@@ -81,20 +90,29 @@ func (a *applier) saveTicket(s *command.Session, wasNs int64) error {
 	return a.saveSession(s)
 }
 
-// issueLink replaces a session's link. A link from the bank also ends the holder's token, because the old link may
-// have reached the wrong person. A customer who moves to another device keeps it until that device has taken over.
+// issueLink replaces a session's link. A link from the bank also ends the holder's token and their challenge, because the
+// old link may have reached the wrong person. A customer who moves keeps the token until the other device has taken over.
 func (a *applier) issueLink(p *command.IssueLink) error {
 	s, err := a.loadCollectingSession(p.Session)
 	if err != nil {
 		return err
 	}
-	was := s.ExpiresNs
+	was, isMove := s.ExpiresNs, a.Actor.GetType() == ActorCustomer
+	if isMove && !MayMove(s.Ticket) {
+		return refuse(TriesUsedUp)
+	}
 	if err := setLink(s, p.Link, p.UntilNs); err != nil {
 		return err
 	}
-	if t := s.Ticket; a.Actor.GetType() != ActorCustomer {
-		t.Holder, t.HolderUntilNs, t.Claim, t.StaffAskedNs = "", 0, nil, 0
+	t := s.Ticket
+	if isMove {
+		t.Requests++
+		return a.saveTicket(s, was)
 	}
+	if t.Holder != "" {
+		revokeChallenge(s)
+	}
+	t.Holder, t.HolderUntilNs, t.Claim, t.StaffAskedNs, t.Requests = "", 0, nil, 0, 0
 	return a.saveTicket(s, was)
 }
 
@@ -110,8 +128,11 @@ func (a *applier) redeemLink(p *command.RedeemLink) error {
 	case t == nil || t.Link != p.Link || t.Holder == p.Link || a.ProposedAtNs >= t.LinkUntilNs:
 		return refuse(TicketInvalid)
 	}
-	t.Holder, t.Claim, t.RedeemedNs, t.StaffAskedNs = p.Link, p.Claim, a.ProposedAtNs, 0
-	t.HolderUntilNs = a.ProposedAtNs + int64(TicketIdle)
+	if t.Holder == "" { // a move does not restart TicketLife
+		t.RedeemedNs = a.ProposedAtNs
+	}
+	t.Holder, t.Claim, t.StaffAskedNs = p.Link, p.Claim, 0
+	t.HolderUntilNs = min(a.ProposedAtNs+int64(TicketIdle), t.RedeemedNs+int64(TicketLife))
 	s.ExpiresNs = max(s.ExpiresNs, t.HolderUntilNs)
 	return a.saveTicket(s, was)
 }
@@ -145,11 +166,15 @@ func (a *applier) changeTicket(p *command.ChangeTicket) error {
 		t.NoBack = true
 	case p.AskStaff && t != nil && t.StaffAskedNs == 0:
 		t.StaffAskedNs = a.ProposedAtNs
+		t.Requests++
 		s.ExpiresNs = max(s.ExpiresNs, a.ProposedAtNs+int64(StaffWait))
 		if err := a.notifyWebhooksOf(s, EventStaffAsked); err != nil {
 			return err
 		}
 	case p.Resume && t.GetStaffAskedNs() != 0:
+		if !MayResume(t) {
+			return refuse(TriesUsedUp)
+		}
 		t.StaffAskedNs = 0
 	default:
 		a.Events = nil

@@ -12,15 +12,20 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/capture"
 	"gatehouse/appliance/kyc/jobs"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/pipeline"
 	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
@@ -306,6 +311,69 @@ func TestAnotherDevice(t *testing.T) {
 	wantDenial(t, err, capture.Replaced)
 }
 
+func TestMovesAndRequestsForStaffAreLimited(t *testing.T) {
+	b, ctx := newBank(t, command.Version), t.Context()
+	c, _ := b.consented()
+	for range state.MaxTicketRequests / 2 {
+		must(t, b.AskStaff(ctx, c))
+		must(t, b.Resume(ctx, c))
+		link, err := b.Move(ctx, c)
+		must(t, err)
+		c, _ = b.open(link.Ticket)
+	}
+	_, err := b.Move(ctx, c)
+	kyctest.WantProblem(t, err, problem.TriesUsedUp)
+	must(t, b.AskStaff(ctx, c))
+	kyctest.WantProblem(t, b.Resume(ctx, c), problem.TriesUsedUp)
+
+	link, err := b.Issue(ctx, b.branch, c.Session, 0, nil)
+	must(t, err)
+	c, _ = b.open(link.Ticket)
+	_, err = b.Move(ctx, c)
+	must(t, err)
+}
+
+func TestMovingDoesNotProlongATicket(t *testing.T) {
+	b := newBank(t, command.Version)
+	c, _ := b.consented()
+	end := b.Now().Add(state.TicketLife)
+	for range state.TicketLife / (state.TicketIdle - time.Minute) {
+		b.Advance(state.TicketIdle - time.Minute)
+		link, err := b.Move(t.Context(), c)
+		must(t, err)
+		c, _ = b.open(link.Ticket)
+	}
+	if row := b.Session(c.Session); row.Ticket.HolderUntilNs != end.UnixNano() || row.Ticket.LinkUntilNs != end.UnixNano() {
+		t.Errorf("the ticket must end at %d: %v", end.UnixNano(), row.Ticket)
+	}
+}
+
+func TestNewLinkRevokesAPassedChallenge(t *testing.T) {
+	b, ctx := newBank(t, command.Version), t.Context()
+	id, ticket := b.create(state.KindIdentity)
+	c, _ := b.open(ticket)
+	must(t, b.Consent(ctx, c, "de", b.at(c, capture.StepConsent).Branding.Consent.Version, capture.ChannelWeb))
+	key, err := b.Store.SubjectKey(kyctest.Bank, b.Session(id).Subject)
+	must(t, err)
+	sealed, err := records.SealChallengeTries(key, id, []measurement.ChallengeTry{{Result: measurement.TryFailed}, {Result: measurement.TryPassed}})
+	must(t, err)
+	b.Do(command.Type_ADVANCE_CHALLENGE, kyctest.Bank, &command.AdvanceChallenge{Session: id,
+		Challenge: &command.Challenge{Revision: 1, Draws: 2, Failures: 1, Passed: true, Tries: sealed}})
+	_, err = b.Move(ctx, c)
+	must(t, err)
+	if !b.Session(id).Challenge.Passed {
+		t.Error("the customer's own move has revoked the challenge")
+	}
+	_, err = b.Issue(ctx, b.branch, id, 0, nil)
+	must(t, err)
+	row := b.Session(id)
+	tries, err := b.Store.ChallengeTries(row)
+	must(t, err)
+	if state.IsChallengeOver(row) || state.ChallengeTriesLeft(row.Challenge) != 2 || tries[1].Result != measurement.TryInterrupted {
+		t.Errorf("%v with %+v", row.Challenge, tries)
+	}
+}
+
 func TestStaffFinish(t *testing.T) {
 	b, ctx := newBank(t, command.Version), t.Context()
 	id, ticket := b.create(state.KindDocument)
@@ -355,6 +423,23 @@ func TestBeforeTheUpgrade(t *testing.T) {
 	b := newBank(t, 4)
 	_, _, err := b.Create(t.Context(), b.branch, session.Request{Kind: state.KindIdentity}, 0, nil)
 	kyctest.WantProblem(t, err, problem.ClusterState)
+
+	ctx, id := t.Context(), b.Store.NewID(id.Session)
+	b.CreateSession("sub_1", id)
+	before := b.Session(id)
+	_, err = b.Issue(ctx, b.branch, id, 0, nil)
+	kyctest.WantProblem(t, err, problem.ClusterState)
+	_, err = b.sessions.Cancel(ctx, b.branch, id)
+	kyctest.WantProblem(t, err, problem.ClusterState)
+	kyctest.WantProblem(t, b.sessions.Attend(ctx, b.branch, id), problem.ClusterState)
+	if after := b.Session(id); !proto.Equal(before, after) {
+		t.Errorf("the session has changed to %v", after)
+	}
+	for _, kind := range []string{state.KindDocument, state.KindReauthentication} {
+		_, err = b.sessions.Create(ctx, b.branch, session.Request{Kind: kind, Reference: "anna",
+			Consent: &command.Consent{TextVersion: "1", Channel: "branch", GivenAtNs: b.Now().UnixNano()}}, nil)
+		kyctest.WantProblem(t, err, problem.ClusterState)
+	}
 }
 
 func FuzzSessionOf(f *testing.F) {

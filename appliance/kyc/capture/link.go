@@ -99,6 +99,13 @@ func (s *Service) issue(ctx context.Context, c access.Caller, id string, life ti
 	if err := s.sessions.CheckNotErased(ctx, c, id); err != nil {
 		return nil, err
 	}
+	if c.Authn == access.ByTicket { // the link must not outlast the ticket that it continues
+		row, err := s.store.Session(c.Tenant, id)
+		if err != nil {
+			return nil, err
+		}
+		t.LinkUntilNs = min(t.LinkUntilNs, row.Ticket.GetRedeemedNs()+int64(state.TicketLife))
+	}
 	_, err = s.store.Propose(ctx, c, command.Type_ISSUE_LINK, &command.IssueLink{Session: id, Link: t.Link, UntilNs: t.LinkUntilNs}, idem,
 		session.LinkEvent(c, id, t.Link, t.LinkUntilNs))
 	if isKind(err, problem.SessionClosed) {

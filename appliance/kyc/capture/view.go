@@ -34,6 +34,8 @@ type View struct {
 	Retake string
 	// CanSkipBack means that SkipBack would end StepBack.
 	CanSkipBack bool
+	// CanMove and CanResume are false once the customer has moved or asked for staff too often.
+	CanMove, CanResume bool
 	// Challenge means that the session's kind has a challenge.
 	Challenge bool
 	// Test means that the tenant accepts only specimens.
@@ -75,6 +77,7 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 			v.Retake = v.Branding.retakeText(r.Code)
 		}
 	}
+	v.CanMove, v.CanResume = state.MayMove(row.Ticket), state.MayResume(row.Ticket)
 	v.CanSkipBack = v.Step == StepBack && v.Retake == ""
 	return v, nil
 }

@@ -13,7 +13,7 @@ import (
 const (
 	TryPassed      = "passed"
 	TryFailed      = "failed"
-	TryInterrupted = "interrupted" // not judged: it was abandoned, or a step came late
+	TryInterrupted = "interrupted" // not judged: it was abandoned, a step came late, or its link was replaced
 )
 
 // These are the findings of the server, beside those of package challenge.
@@ -21,6 +21,7 @@ const (
 	FindingEarly         = "too_early"
 	FindingLate          = "too_late"
 	FindingModelsChanged = "models_changed"
+	FindingLinkReplaced  = "link_replaced"
 )
 
 // ChallengeTry describes one try at the challenge. It holds no biometric data.

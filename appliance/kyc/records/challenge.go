@@ -26,7 +26,8 @@ func SealChallengeTries(u *keys.Subject, session string, tries []measurement.Cha
 	return SealJSON(u, Place("sessions", "challenge_tries", session), tries)
 }
 
-// ChallengeTries decrypts a session's tries at the challenge, the oldest first.
+// ChallengeTries decrypts a session's tries at the challenge, the oldest first. A pass that a new link has revoked counts
+// as interrupted; the state machine cannot write that into the encrypted list.
 func (s *Store) ChallengeTries(row *command.Session) (tries []measurement.ChallengeTry, err error) {
 	if len(row.Challenge.GetTries()) == 0 {
 		return nil, nil
@@ -37,6 +38,9 @@ func (s *Store) ChallengeTries(row *command.Session) (tries []measurement.Challe
 	}
 	if err := OpenJSON(u, Place("sessions", "challenge_tries", row.Id), row.Challenge.Tries, &tries); err != nil {
 		return nil, DamagedError(err, "the challenge of session "+row.Id)
+	}
+	if last := len(tries) - 1; last >= 0 && tries[last].Result == measurement.TryPassed && !row.Challenge.Passed {
+		tries[last].Result, tries[last].Findings = measurement.TryInterrupted, []string{measurement.FindingLinkReplaced}
 	}
 	return tries, nil
 }

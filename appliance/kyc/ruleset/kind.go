@@ -86,7 +86,19 @@ func (r *Rules) addUnexcused(ctx context.Context, held []Reason, signals []engin
 	return held
 }
 
-// rewordForKind replaces the texts for staff that speak of a document which a re-authentication does not have.
+const replayText = "the selfie is the very picture that is on file"
+
+// CustomerCode returns the code that selects the customer's text for a reason with a code and a text for staff. A replay
+// gets the text of its class, because that of its code speaks of a document.
+func CustomerCode(code, text string) string {
+	if text == replayText {
+		return ""
+	}
+	return code
+}
+
+// rewordForKind replaces the texts for staff that speak of a document which a re-authentication does not have. A replay of
+// the picture on file is no mistake that a retake would correct, so it goes to a reviewer.
 func (r *Rules) rewordForKind(held []Reason) {
 	if state.NeedsDocument(r.kind) {
 		return
@@ -100,7 +112,10 @@ func (r *Rules) rewordForKind(held []Reason) {
 		case "match.not_compared":
 			held[i].Text = "the selfie could not be compared with the face on file"
 		case "selfie.document":
-			held[i].Text = "the selfie is the very picture that is on file"
+			held[i].Text = replayText
+		}
+		if h := &held[i]; h.Class == Retake && (h.Code == "selfie.document" || h.Signal == NotDocument) {
+			h.Class, h.Customer = NeedsReview, r.english.Text("", string(NeedsReview))
 		}
 	}
 }

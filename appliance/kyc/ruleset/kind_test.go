@@ -46,6 +46,17 @@ func TestAbsentFaceExcusesNoBlur(t *testing.T) {
 	}
 }
 
+func TestReplayOfThePictureOnFileIsNoRetake(t *testing.T) {
+	d := decided(t, standard(t).ForKind(state.KindReauthentication), ofKind(state.KindReauthentication, ruleset.NotDocument))
+	if got := reasons(d); got != "review selfie.document" || strings.Contains(d.Reasons[0].Customer, "document") ||
+		ruleset.CustomerCode(d.Reasons[0].Code, d.Reasons[0].Text) != "" {
+		t.Errorf("got %q: %+v", got, d.Reasons)
+	}
+	if got := reasons(decided(t, standard(t), failing(ruleset.NotDocument))); got != "retake selfie.document" {
+		t.Errorf("an identity session gets %q", got)
+	}
+}
+
 func TestOwnRulesAboutTheAbsentPart(t *testing.T) {
 	for _, c := range []struct {
 		kind, when string

@@ -73,5 +73,6 @@ func challengeFindings() []Label {
 		{measurement.FindingEarly, "frames arrived before they can have been recorded"},
 		{measurement.FindingLate, "a step arrived too late"},
 		{measurement.FindingModelsChanged, "the models were replaced meanwhile"},
+		{measurement.FindingLinkReplaced, "it was passed, but with a link that was then replaced"},
 	}
 }

@@ -16,6 +16,8 @@ const (
 	// kbit/s, which even EDGE exceeds.
 	bodyPause = 30 * time.Second
 	bodyRate  = 8 << 10
+	// bufferedTimeout limits the whole of a body that is held in memory, so that a slow one cannot keep its share of the budget.
+	bufferedTimeout = 3 * time.Minute
 	// answerTimeout is the time for the work and the response, once the body has arrived.
 	answerTimeout = 2 * time.Minute
 	// maxBuffered bounds the bytes that all requests together hold in memory: the frames of a step, and encrypted
@@ -27,10 +29,11 @@ const (
 // io.EOF, which would make the part look complete.
 type body struct {
 	io.ReadCloser
-	control *http.ResponseController
-	begun   time.Time
-	n       int64
-	err     error
+	control    *http.ResponseController
+	begun      time.Time
+	n          int64
+	err        error
+	isBuffered bool // bufferedTimeout applies
 }
 
 func (b *body) Read(p []byte) (n int, err error) {
@@ -41,6 +44,11 @@ func (b *body) Read(p []byte) (n int, err error) {
 	if paced := b.begun.Add(bodyPause + time.Duration(b.n/bodyRate)*time.Second); paced.Before(until) {
 		until = paced
 	}
+	end := b.begun.Add(bufferedTimeout)
+	isLast := b.isBuffered && end.Before(until)
+	if isLast {
+		until = end
+	}
 	b.setDeadlines(until, until.Add(answerTimeout))
 	n, err = b.ReadCloser.Read(p)
 	b.n += int64(n)
@@ -49,6 +57,8 @@ func (b *body) Read(p []byte) (n int, err error) {
 	case err == io.EOF:
 		b.setDeadlines(time.Time{}, time.Now().Add(answerTimeout)) // with HTTP/1.1, a read deadline would cancel the handler
 		b.err = err
+	case errors.Is(err, os.ErrDeadlineExceeded) && isLast:
+		b.err = problem.New(problem.TooSlow, "the body took more than %v: send a smaller picture", bufferedTimeout)
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		b.err = problem.New(problem.TooSlow, "the body paused for %v, or arrived at less than 64 kbit/s", bodyPause)
 	default:
@@ -73,7 +83,11 @@ type claim struct {
 
 // readAll reads what is named by what, and refuses it as soon as it exceeds most bytes or the budget.
 func (c *claim) readAll(r io.Reader, what string, most int) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(claimedReader{r, c}, int64(most)+1))
+	return readAtMost(claimedReader{r, c}, what, most)
+}
+
+func readAtMost(r io.Reader, what string, most int) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, int64(most)+1))
 	if err == nil && len(data) > most {
 		err = problem.New(problem.TooLarge, "%s has more than %d bytes", what, most)
 	}

@@ -64,9 +64,9 @@ type Handler struct {
 	mux      *http.ServeMux
 	root     string // rootPath as customers see it
 
-	node, addresses, sessions, uploads *limiter
-	memory                             budget
-	proxyWarning                       rate.Sometimes
+	node, addresses, sessions, uploads, envelopes *limiter
+	memory                                        budget
+	proxyWarning                                  rate.Sometimes
 }
 
 // New returns a handler that asks customers to try again until Open is called.
@@ -76,7 +76,8 @@ func New(c Config) (*Handler, error) {
 		return nil, fmt.Errorf("loading the capture page: %w", err)
 	}
 	h := &Handler{Config: c, pages: pages, mux: http.NewServeMux(), root: c.Base.Path + rootPath, proxyWarning: rate.Sometimes{Interval: time.Hour},
-		node: newLimiter(nodeQuota()), addresses: newLimiter(addressQuota()), sessions: newLimiter(sessionQuota()), uploads: newLimiter(uploadQuota())}
+		node: newLimiter(nodeQuota()), addresses: newLimiter(addressQuota()), sessions: newLimiter(sessionQuota()), uploads: newLimiter(uploadQuota()),
+		envelopes: newLimiter(envelopeQuota())}
 	h.detector = sync.OnceValue(func() *detectorFile { return newDetectorFile(c.Detector) }) // not at the start, which it would slow down
 	for _, to := range routes() {
 		h.mux.HandleFunc(to.pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, to) })

@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/liveness"
 	"gatehouse/appliance/ops/health"
+	"gatehouse/appliance/web/envelope"
 	"gatehouse/appliance/web/rest"
 )
 
@@ -128,6 +129,63 @@ func TestSlowBody(t *testing.T) {
 	for range 2 {
 		if _, err := io.ReadAll(b); !errors.Is(err, problem.New(problem.TooSlow, "")) || w.deadline.Sub(begun) != bodyPause+3*time.Second {
 			t.Errorf("%v, after %v", err, w.deadline.Sub(begun))
+		}
+	}
+}
+
+func TestBufferedBodyHasATotalTime(t *testing.T) {
+	w, begun := &deadlineRecorder{}, time.Now().Add(-time.Hour)
+	source := io.MultiReader(bytes.NewReader(make([]byte, 300*bodyRate)), iotest.ErrReader(os.ErrDeadlineExceeded))
+	v := &visit{r: &http.Request{Header: http.Header{"Content-Type": {envelope.MediaType}}}, claim: claim{budget: &budget{}},
+		body: &body{ReadCloser: io.NopCloser(source), control: http.NewResponseController(w), begun: begun}}
+	if _, err := v.openBody("selfie", maxEnvelope); !errors.Is(err, problem.New(problem.TooSlow, "")) || w.deadline.Sub(begun) != bufferedTimeout {
+		t.Errorf("%v, after %v", err, w.deadline.Sub(begun))
+	}
+}
+
+func TestFieldsNeedNoBudget(t *testing.T) {
+	r := httptest.NewRequest("POST", "/", strings.NewReader(`{"agree":true}`))
+	r.Header.Set("Content-Type", "application/json")
+	v := &visit{r: r, claim: claim{budget: &budget{}}, body: &body{ReadCloser: r.Body, control: http.NewResponseController(&deadlineRecorder{})}}
+	v.claim.budget.used.Store(maxBuffered)
+	if f, err := v.readFields(); err != nil || !f.Agree {
+		t.Errorf("%+v, %v", f, err)
+	}
+}
+
+func TestOneEncryptedPictureAtATime(t *testing.T) {
+	r := httptest.NewRequest("PUT", "/", nil)
+	r.Header.Set("Content-Type", envelope.MediaType)
+	r.SetPathValue("slot", "selfie")
+	v := &visit{Handler: &Handler{envelopes: newLimiter(envelopeQuota())}, r: r}
+	v.envelopes.acquire(v.caller.Session, time.Now())
+	if err := v.putPicture(); !errors.Is(err, errTooMany) {
+		t.Error(err)
+	}
+}
+
+// watchedBody is an empty body that calls a function when it is read.
+type watchedBody func()
+
+func (f watchedBody) Read([]byte) (int, error) { f(); return 0, io.EOF }
+
+func TestStrangersBodyHoldsNoPlaceOfTheNode(t *testing.T) {
+	h, err := New(Config{Base: &url.URL{}, ToProblem: rest.ToProblem, Metrics: health.NewMetrics(""), Log: slog.New(slog.DiscardHandler), Now: time.Now})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.node = newLimiter(quota{burst: 100, concurrent: 1})
+	for _, route := range []string{"POST /capture/start/abc", "POST /capture/session/abc/consent", "POST /other", "GET /capture/assets/abc"} {
+		method, path, _ := strings.Cut(route, " ")
+		isFree := false
+		h.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(method, path, watchedBody(func() {
+			var release func()
+			if release, isFree = h.node.acquire("", time.Now()); isFree {
+				release()
+			}
+		})))
+		if !isFree {
+			t.Errorf("%s: the body was not read, or with a place of the node", route)
 		}
 	}
 }

@@ -26,6 +26,9 @@ func sessionQuota() quota { return quota{perSecond: 10, burst: 100, concurrent: 
 // networks sends an upload again while the first attempt still waits for its deadline.
 func uploadQuota() quota { return quota{perSecond: 0.5, burst: 40, concurrent: 3} }
 
+// envelopeQuota admits one encrypted picture of a session at a time, because each may take a fifth of maxBuffered.
+func envelopeQuota() quota { return quota{perSecond: 0.5, burst: 40, concurrent: 1} }
+
 // nodeQuota bounds what all customers together can take from the API and from Raft.
 func nodeQuota() quota { return quota{perSecond: 2000, burst: 4000, concurrent: 512} }
 

@@ -73,6 +73,10 @@ func (v *visit) redeem() error {
 			return err
 		}
 	}
+	// A link stays genuine after it has expired, so one link must not get more than a few of the node's places.
+	if !v.acquire(v.sessions, "start "+tickets.SessionOf(v.r.PathValue("ticket"))) {
+		return errTooMany
+	}
 	f, err := v.readFields()
 	if err != nil {
 		return err

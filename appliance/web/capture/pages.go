@@ -55,7 +55,9 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 	case tickets.StepChecking, tickets.StepDone:
 		return page
 	case tickets.StepStaff:
-		page.Links.Resume = at + "/resume"
+		if p.CanResume {
+			page.Links.Resume = at + "/resume"
+		}
 	case tickets.StepConsent:
 		consent := p.Branding.Consent
 		page.Links.Consent, page.Terms = at+"/consent", ui.Terms{Text: consent.Text, Language: consent.Language, Version: consent.Version}
@@ -63,7 +65,10 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 		v.describeCapture(page, p, earlier)
 	}
 	page.Expires = p.Expires.Sub(v.Now())
-	page.Links.Move, page.Links.Staff = at+"/move", at+"/staff"
+	page.Links.Staff = at + "/staff"
+	if p.CanMove {
+		page.Links.Move = at + "/move"
+	}
 	if way := ui.State(show); p.Step != tickets.StepStaff && (way == ui.Help || way == ui.Device || way == ui.Staff) {
 		page.State = way
 	}

@@ -38,7 +38,7 @@ var (
 	errUnavailable = &refusal{"unavailable", "wait, and send the request again", http.StatusServiceUnavailable, "", ui.Unavailable}
 	errInternal    = &refusal{"internal", "the request could not be answered", http.StatusInternalServerError, "", ui.Unavailable}
 	errWrongStep   = &refusal{"wrong_step", "the session is at another step: read its state", http.StatusConflict, ui.Stale, ui.Unavailable}
-	errNoTries     = &refusal{"no_tries", "this picture cannot be sent again: go on, or ask staff", http.StatusConflict, "", ui.Staff}
+	errNoTries     = &refusal{"no_tries", "this cannot be done again: go on, or ask staff", http.StatusConflict, "", ui.Staff}
 	errNoConsent   = &refusal{"bad_request", "agree must be true", http.StatusBadRequest, ui.NoConsent, ui.Unavailable}
 	errNoFile      = &refusal{"bad_request", "send a picture as the body, or as a form's part named file", http.StatusBadRequest, ui.NoFile, ui.Unavailable}
 )

@@ -31,6 +31,9 @@ func (v *visit) putPicture() error {
 	if v.r.ContentLength > limits.MaxBytes+maxPartHeader {
 		return problem.New(problem.TooLarge, "the picture has more than %d bytes", limits.MaxBytes)
 	}
+	if kind, _ := v.contentType(); kind == envelope.MediaType && !v.acquire(v.envelopes, v.caller.Session) {
+		return errTooMany
+	}
 	content, err := v.openBody(slot, maxEnvelope)
 	if kind, parameters := v.contentType(); kind == formType {
 		content, err = newForm(v.body, parameters["boundary"]).file()
@@ -66,6 +69,7 @@ func (v *visit) openForm(label string, most int) (*form, error) {
 	if kind != formType && kind != envelope.MediaType || parameters["boundary"] == "" {
 		return nil, problem.New(problem.Malformed, "the Content-Type must be %s or %s, with a boundary", formType, envelope.MediaType)
 	}
+	v.body.isBuffered = true
 	content, err := v.openBody(label, most)
 	return newForm(content, parameters["boundary"]), err
 }
@@ -75,6 +79,7 @@ func (v *visit) openBody(label string, most int) (io.Reader, error) {
 	if kind, _ := v.contentType(); kind != envelope.MediaType {
 		return v.body, nil
 	}
+	v.body.isBuffered = true
 	sealed, err := v.claim.readAll(v.body, "the encrypted body", most)
 	if err != nil {
 		return nil, err

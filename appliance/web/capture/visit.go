@@ -58,10 +58,17 @@ func (v *visit) admit(needs need) error {
 		}
 		return errTooMany
 	}
+	// net/http would wait for an unread body while the response is written, and the request holds a place of the node.
+	if v.isReading() && v.r.ContentLength != 0 {
+		if _, err := readAtMost(v.body, "the body", maxFieldsBytes); err != nil {
+			return err
+		}
+	}
 	if !v.acquire(v.node, "") {
 		return errTooMany
 	}
 	if needs == nothing {
+		v.releaseAfter(1) // a stranger can read a large file slowly
 		return nil
 	}
 	if v.isForged() {
@@ -105,11 +112,15 @@ func (v *visit) releaseAfter(keep int) {
 	v.held = v.held[:keep]
 }
 
+func (v *visit) isReading() bool {
+	return v.r.Method == http.MethodGet || v.r.Method == http.MethodHead
+}
+
 // isForged reports whether another site made a browser send this request. It differs from
 // http.CrossOriginProtection in admitting the origin "null", which Safari before 16.4 sends for our own forms
 // because of the referrer policy. There, the cookies' SameSite and the unguessable path protect alone.
 func (v *visit) isForged() bool {
-	if v.r.Method == http.MethodGet || v.r.Method == http.MethodHead {
+	if v.isReading() {
 		return false
 	}
 	if site := v.r.Header.Get("Sec-Fetch-Site"); site != "" {
@@ -194,9 +205,10 @@ type fields struct {
 	DeviceSecret string `json:"device_secret"`
 }
 
-// readFields reads a form or a JSON object. The body may be empty.
+// readFields reads a form or a JSON object. The body may be empty. It is exempt from the budget, so that large uploads
+// cannot keep others from starting.
 func (v *visit) readFields() (fields, error) {
-	text, err := v.claim.readAll(v.body, "the body", maxFieldsBytes)
+	text, err := readAtMost(v.body, "the body", maxFieldsBytes)
 	if err != nil {
 		return fields{}, err
 	}

@@ -161,7 +161,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 		// Look up the customer text, unless the text stored with the decision applies: English and not
 		// overridden.
 		if r.Class != "" && i < len(codes) && (r.Customer == "" || said.Tag != "en" || said.IsOverridden(codes[i])) {
-			r.Customer = said.Text(codes[i], string(r.Class))
+			r.Customer = said.Text(ruleset.CustomerCode(codes[i], r.Text), string(r.Class))
 		}
 		out.Reasons = append(out.Reasons, api.Reason{Rule: r.Rule, Signal: r.Signal, Outcome: api.DecisionOutcome(r.Outcome),
 			Class: ptrOrNil(api.ReasonClass(r.Class)), Text: r.Text, Customer: ptrOrNil(r.Customer)})

@@ -129,8 +129,8 @@ function record(camera: Camera, step: Step, { view, signal }: ChallengeOptions):
       if (camera.state !== "live") throw new Ended("interrupted");
       if (isNew && ms > (frames[frames.length - 1]?.ms ?? -1)) frames.push({ canvas: camera.draw(frameSide).canvas, ms });
       view.progress(Math.min(1, ms / step.duration_ms));
+      if (ms > longestStepMs) throw new Ended("interrupted"); // the server would count it as a failed try
       if (ms >= step.duration_ms && frames.length >= step.min_frames) break;
-      if (ms > longestStepMs) throw new Ended("interrupted");
       due = step.interval_ms * (Math.floor(ms / step.interval_ms) + 1); // a slow phone skips frames
     }
     return frames;

@@ -1,0 +1,95 @@
+package capture_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/store/state"
+)
+
+// ofKind returns a link of the same branch for another kind of session.
+func (l *link) ofKind(t *testing.T, kind string) *link {
+	t.Helper()
+	a := l.branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"`+kind+`","subject_ref":"anna","capture":{}}`)).Want(t, 201)
+	return &link{node: l.node, branch: l.branch, session: a.Text(t, "id"), url: a.Text(t, "capture_link.url")}
+}
+
+func wantStep(t *testing.T, a *appliancetest.Response, step string) {
+	t.Helper()
+	if a.Want(t, 200).Text(t, "step") != step {
+		t.Fatalf("want the step %s: %s", step, a.Body)
+	}
+}
+
+// passAndSubmit answers the challenge with specimens. All frames have the time 0, so that no step must be waited for.
+func (l *link) passAndSubmit(t *testing.T, app *appliancetest.Device) {
+	t.Helper()
+	frame := approved(t)
+	sum := sha256.Sum256(frame)
+	frames := slices.Repeat([]liveness.ManifestFrame{{SHA256: hex.EncodeToString(sum[:])}}, liveness.MinFrames)
+	a := app.Do(t, "POST", l.path()+"/challenge", nil).Want(t, 200)
+	for step := 1; a.Text(t, "state") == liveness.Running; step++ {
+		manifest, err := json.Marshal(liveness.Manifest{Nonce: a.Text(t, "nonce"), Step: step, Previous: a.Text(t, "previous"), Frames: frames})
+		if err != nil {
+			t.Fatal(err)
+		}
+		parts := append([]appliancetest.Part{{Name: "manifest", Kind: "application/json", Bytes: manifest}},
+			slices.Repeat([]appliancetest.Part{{Name: "frame", Kind: "image/jpeg", Bytes: frame}}, len(frames))...)
+		a = app.Do(t, "POST", l.path()+"/challenge/steps", appliancetest.Form(t, parts...)).Want(t, 200)
+	}
+	app.Do(t, "POST", l.path()+"/submit", nil).Want(t, 200)
+}
+
+func TestDocumentOnly(t *testing.T) {
+	l := newLink(t, shared.Node(t)).ofKind(t, state.KindDocument)
+	app := l.consented(t)
+	wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(approved(t))), 400, "bad_request")
+	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(approved(t))), "document_back")
+	wantStep(t, app.Do(t, "POST", l.path()+"/skip/document_back", nil), "submit")
+	wantCode(t, app.Do(t, "POST", l.path()+"/challenge", nil), 409, "wrong_step")
+	app.Do(t, "POST", l.path()+"/submit", nil).Want(t, 200)
+	if got := l.outcome(t); got != "approved" {
+		t.Errorf("the session is %s", got)
+	}
+}
+
+func TestReauthentication(t *testing.T) {
+	first := newLink(t, shared.Node(t))
+	enrolled := first.ofKind(t, state.KindIdentity)
+	enrolled.passAndSubmit(t, enrolled.atChallenge(t))
+	if got := enrolled.outcome(t); got != "approved" {
+		t.Fatalf("the first session is %s", got)
+	}
+	for _, c := range []struct{ selfie, want string }{{"approved", "approved"}, {"selfie.document", "review"}} {
+		l := first.ofKind(t, state.KindReauthentication)
+		app := l.consented(t)
+		wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(approved(t))), 400, "bad_request")
+		wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(appliancetest.Outcome(t, c.selfie))), "challenge")
+		l.passAndSubmit(t, app)
+		if got := l.outcome(t); got != c.want {
+			t.Errorf("with the selfie %s, the session is %s", c.selfie, got)
+		}
+		wantStep(t, app.Do(t, "GET", l.path(), nil), "done")
+	}
+}
+
+func TestTooManyRequestsEndWithStaff(t *testing.T) {
+	n := shared.Node(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	l.started(t, browser)
+	for range state.MaxTicketRequests {
+		browser.Do(t, "POST", l.path()+"/staff", nil).Want(t, 200)
+		browser.Do(t, "POST", l.path()+"/resume", nil).Want(t, 200)
+	}
+	find(t, wantPage(t, browser.Do(t, "POST", l.path()+"/move", nil), 409, "staff"), `id="(ask)"`)
+	browser.Do(t, "POST", l.path()+"/staff", nil).Want(t, 200)
+	if a := wantPage(t, browser.Do(t, "POST", l.path()+"/resume", nil), 409, "staff_asked"); bytes.Contains(a.Body, []byte(`id="resume"`)) {
+		t.Error("the page offers what is refused")
+	}
+}
