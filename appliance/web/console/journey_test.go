@@ -112,6 +112,10 @@ func TestWithoutScript(t *testing.T) {
 	})
 	t.Run("upload, blocklist and export", func(t *testing.T) { dailyTasks(t, p, home) })
 	t.Run("capture link", func(t *testing.T) { sendsLink(t, p) })
+	t.Run("cancel and unlock", func(t *testing.T) {
+		p.post(t, "/console/sessions/"+home.Key(t, access.Operator).Create(t)+"/cancel", nil).want(t, 303)
+		p.post(t, find(t, page, `(/console/customers/sub_[0-9a-z]+)`)+"/unlock", nil).want(t, 303)
+	})
 	t.Run("retention", func(t *testing.T) { retention(t, p, home, id.WithKind(id.Session, cases[3])) })
 	t.Run("rules and settings", func(t *testing.T) { policies(t, p, home) })
 	t.Run("tariff", func(t *testing.T) {

@@ -148,7 +148,7 @@ func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 	if err != nil || len(rows) != 2 || rows[1][0] != session || rows[1][2] != "'=K-1 <b>" || rows[1][10] != "2025-03-02T00:00:00Z" || rows[1][11] != "paper" {
 		t.Errorf("the approved sessions are %q: %v", rows, err)
 	}
-	p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"erased"}}).want(t, 200).has(t, ",erased\r\n")
+	p.post(t, export, url.Values{"purpose": {"audit"}, "state": {"erased"}}).want(t, 200).has(t, ",erased,identity\r\n")
 	p.get(t, "/console/audit/trust").want(t, 200).has(t, string(home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body))
 	p.get(t, "/console/audit/checkpoint").want(t, 200).has(t, "\n— ")
 }
