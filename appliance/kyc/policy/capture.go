@@ -70,7 +70,9 @@ func (c *Capture) check(d *strictyaml.Document) {
 	if wrong := checkPlainText(c.Help, maxText); wrong != "" && c.Help != "" {
 		d.AddMistake("capture/help", "help %s", wrong)
 	}
-	if u, err := url.Parse(c.ReturnURL); c.ReturnURL != "" &&
+	if u, err := url.Parse(c.ReturnURL); err == nil && u.Scheme == "http" {
+		d.AddMistake("capture/return_url", "return_url must start with https://, because http:// is not encrypted")
+	} else if c.ReturnURL != "" &&
 		(err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || len(c.ReturnURL) > maxReturnURL) {
 		d.AddMistake("capture/return_url", "return_url must be an address such as https://bank.example/welcome, without a password")
 	}
@@ -104,6 +106,9 @@ func (c *Capture) checkLogo() error {
 	b, err := c.LogoPNG()
 	if err != nil {
 		return errors.New("logo must be a PNG file in base64, as 'base64 logo.png' prints it")
+	}
+	if !bytes.HasPrefix(b, []byte("\x89PNG")) {
+		return fmt.Errorf("the logo must be a PNG file: save it as PNG, with at most %d KiB", maxLogoBytes>>10)
 	}
 	if len(b) > maxLogoBytes {
 		return fmt.Errorf("the logo is larger than %d KiB: save it about 100 pixels high", maxLogoBytes>>10)

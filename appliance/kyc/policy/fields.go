@@ -143,9 +143,9 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 				{Label: "Text", Kind: Text}}},
 
 		{Section: "Capture page", Path: "capture/logo", Label: "Logo", Inputs: []Input{{Kind: Picture}}, Otherwise: "only the name",
-			Help: "A PNG file of at most 32 KiB, in base64. About 100 pixels high is enough."},
+			Help: "A PNG file of at most 32 KiB. About 100 pixels high is enough."},
 		{Path: "capture/help", Label: "Help contact", Inputs: text, Otherwise: "none",
-			Help: "How a customer reaches your staff, such as a telephone number. It is shown in every language."},
+			Help: "How a customer reaches your staff. It is not translated, so give only a telephone number or an address."},
 		{Path: "capture/return_url", Label: "Return address", Inputs: text, Otherwise: "none",
 			Help: "An https address to which the last page leads. It is not told the result."},
 		{Path: "capture/consent", Label: "Consent text", Layout: Keyed, Keys: 1, Otherwise: "a general built-in text",
