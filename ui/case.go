@@ -8,6 +8,8 @@ type Case struct {
 	ID, Session, Customer string
 	Name, Reference       string
 	Source                string // who started the verification
+	HasLink               bool   // the customer was sent a capture link
+	Presence              string // why the capture link did not show presence
 	Attempt               int    // 0 for a monitoring record
 	State                 Badge
 	Outcome               string // how a decided case ended
@@ -43,7 +45,7 @@ type Case struct {
 	Gone                  []string // notices of face matches that are no longer on file
 	Fields                FieldTable
 	Chip                  []ChipFact
-	Challenge             []ChipFact
+	Challenge             *Challenge
 	Applicant             Applicant
 	Decision              *Decision
 	Steps                 []HistoryEntry

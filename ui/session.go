@@ -17,7 +17,7 @@ type Session struct {
 	Pictures          []Picture
 	Fields            FieldTable
 	Chip              []ChipFact
-	Challenge         []ChipFact
+	Challenge         *Challenge
 	Applicant         Applicant
 	Report            *KYCReportForm // nil until a purpose is chosen
 
@@ -34,8 +34,24 @@ type Session struct {
 
 func (*Session) template() string { return "session" }
 
-// ChipFact is something that was found of a document's chip or of the challenge.
+// ChipFact is something that was found of a document's chip.
 type ChipFact struct{ Name, Value string }
+
+// Challenge is a customer's tries at the challenge.
+type Challenge struct {
+	Last                ChallengeTry
+	Earlier             []ChallengeTry // the latest first
+	Judged, Interrupted int
+}
+
+// ChallengeTry is one try at the challenge.
+type ChallengeTry struct {
+	Number          int
+	Started         time.Time
+	Result          Badge
+	Findings, Steps string
+	NoFlash         bool
+}
 
 // KYCReportForm downloads the KYC report of a session or a customer.
 type KYCReportForm struct{ Action, Purpose string }

@@ -75,6 +75,8 @@ type Capture struct {
 type CaptureStep struct {
 	Text          string
 	Done, Skipped bool
+	Finished      bool   // over, without saying whether it went well
+	Retake        string // why the picture is taken again
 }
 
 func (*Progress) template() string { return "progress" }

@@ -3,6 +3,7 @@
 import "./keys";
 import { begin } from "./clock";
 import "./carry";
+import "./copy";
 import "./draft";
 import "./page";
 import "./passkey";

@@ -29,7 +29,7 @@ func BranchLabel(name string) string {
 	case state.BranchNone:
 		return "No branch"
 	case state.BranchStaff:
-		return "Staff uploads"
+		return "Started by staff"
 	}
 	return name
 }

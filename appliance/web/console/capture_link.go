@@ -103,16 +103,21 @@ func (v *requestContext) captureView(s *session.Session) (*ui.Capture, error) {
 	t, step := s.Ticket, capture.StepOf(s.Session)
 	p := &ui.Capture{AsksForStaff: step == capture.StepStaff, Asked: timeFromNs(t.StaffAskedNs),
 		Active: t.Holder != "" && v.Now().UnixNano() < t.HolderUntilNs}
-	p.Steps = []ui.CaptureStep{{Text: "Link opened", Done: t.Holder != ""}, {Text: "Consent", Done: s.Consent != nil}}
+	p.Steps = []ui.CaptureStep{{Text: "Started", Done: t.Holder != ""}, {Text: "Consent", Done: s.Consent != nil}}
+	retakes := map[string]string{}
+	for _, r := range session.Retakes(s.Session) {
+		retakes[r.Slot] = toSentence(v.reasonText(r.Code))
+	}
 	for _, picture := range capture.Pictures(s.Session) {
 		for _, slot := range evidenceSlots() {
 			if slot.slot == picture.Slot {
-				p.Steps = append(p.Steps, ui.CaptureStep{Text: slot.label, Done: picture.Done, Skipped: picture.Done && !hasEvidence(s.Session, slot.slot)})
+				p.Steps = append(p.Steps, ui.CaptureStep{Text: slot.label, Done: picture.Done, Skipped: picture.Done && !hasEvidence(s.Session, slot.slot),
+					Retake: retakes[slot.slot]})
 			}
 		}
 	}
 	if state.NeedsSelfie(s.Kind) {
-		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Challenge"})
+		p.Steps = append(p.Steps, ui.CaptureStep{Text: "Challenge", Finished: state.IsChallengeOver(s.Session)})
 	}
 	if !v.mayOpen("issueLink") {
 		return p, nil

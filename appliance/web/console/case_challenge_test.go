@@ -16,8 +16,8 @@ import (
 	"gatehouse/appliance/kyc/liveness"
 )
 
-// failChallenge redeems a test tenant's capture link as an app does, and fails one try.
-func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, putPictures func()) {
+// failChallenge redeems a test tenant's capture link as an app does, and fails a number of tries.
+func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, tries int, putPictures func()) {
 	t.Helper()
 	at, err := url.Parse(link)
 	if err != nil {
@@ -45,12 +45,14 @@ func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, pu
 	putPictures()
 	var st liveness.Status
 	path, frame := "/capture/session/"+session+"/challenge", appliancetest.Outcome(t, "liveness.doubtful")
-	for post(path, appliancetest.JSON(`{"no_flash":true}`), &st); st.State == liveness.Running; {
-		entry := liveness.ManifestFrame{SHA256: fmt.Sprintf("%x", sha256.Sum256(frame))}
-		manifest, _ := json.Marshal(liveness.Manifest{Nonce: st.Nonce, Step: st.Step.Number, Previous: st.Previous,
-			Frames: slices.Repeat([]liveness.ManifestFrame{entry}, liveness.MinFrames)})
-		parts := slices.Repeat([]appliancetest.Part{{Name: "frame", Kind: "image/jpeg", Bytes: frame}}, liveness.MinFrames)
-		post(path+"/steps", appliancetest.Form(t, slices.Insert(parts, 0, appliancetest.Part{Name: "manifest", Bytes: manifest})...), &st)
+	for range tries {
+		for post(path, appliancetest.JSON(`{"no_flash":true}`), &st); st.State == liveness.Running; {
+			entry := liveness.ManifestFrame{SHA256: fmt.Sprintf("%x", sha256.Sum256(frame))}
+			manifest, _ := json.Marshal(liveness.Manifest{Nonce: st.Nonce, Step: st.Step.Number, Previous: st.Previous,
+				Frames: slices.Repeat([]liveness.ManifestFrame{entry}, liveness.MinFrames)})
+			parts := slices.Repeat([]appliancetest.Part{{Name: "frame", Kind: "image/jpeg", Bytes: frame}}, liveness.MinFrames)
+			post(path+"/steps", appliancetest.Form(t, slices.Insert(parts, 0, appliancetest.Part{Name: "manifest", Bytes: manifest})...), &st)
+		}
 	}
 }
 
@@ -69,16 +71,54 @@ func TestConsoleShowsPresence(t *testing.T) {
 	// The customer fails a try, and staff finish the session.
 	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
 	id := made.Text(t, "id")
-	failChallenge(t, n, made.Text(t, "capture_link.url"), id, func() {
+	failChallenge(t, n, made.Text(t, "capture_link.url"), id, 1, func() {
 		branch.Put(t, id, "document_front", good).Want(t, 200)
 		branch.Put(t, id, "document_back", good).Want(t, 200)
 		branch.Put(t, id, "selfie", good).Want(t, 200)
 	})
 	at = "/console/sessions/" + id + "/progress"
-	seen := field(t, p.get(t, at).want(t, 200).has(t, "The customer is with me").page, at, "seen")
+	seen := field(t, p.get(t, at+"?upload=1").want(t, 200).has(t, "The customer is with me").page, at, "seen")
 	p.upload(t, "POST", at, uploadForm(t, map[string]string{"seen": seen, "attended": "yes"})).want(t, 303)
 	at = "/console/cases/" + branch.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Text(t, "case")
 	p.post(t, at+"/claim", nil).want(t, 303)
-	p.get(t, at).want(t, 200).has(t, "Failed: a movement was not the one asked for. Steps: ", "declined flashing colours", "facing the camera",
+	p.get(t, at).want(t, 200).has(t, "A movement was not the one asked for.", "Steps: ", "declined flashing colours", "facing the camera",
+		"Tries: 1 judged", "Try 1, step 4", "Capture link from", "used a capture link, and failed the video challenge",
 		"presence from staff", "/pictures/liveness_frame_5")
+}
+
+// The clerk sees that the tries are used up, and the reviewer sees the last one first.
+func TestChallengeInBrowser(t *testing.T) {
+	n := shared.Node(t)
+	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
+	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Operator, access.Reviewer)
+	b := open(t, n, p)
+	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
+	id := made.Text(t, "id")
+	progress := "/console/sessions/" + id + "/progress"
+	b.goTo(progress)
+	b.reach("capture-copy", `document.querySelector("#link + button")`)
+	failChallenge(t, n, made.Text(t, "capture_link.url"), id, 3, func() {
+		branch.Put(t, id, "document_front", good).Want(t, 200)
+		branch.Put(t, id, "document_back", good).Want(t, 200)
+		branch.Put(t, id, "selfie", good).Want(t, 200)
+	})
+	p.get(t, progress).want(t, 200).has(t, `<b>Challenge</b></div><span class="hint">Finished<`)
+	at := "/console/cases/" + branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Text(t, "case")
+	p.post(t, at+"/claim", nil).want(t, 303)
+	p.get(t, at).want(t, 200).has(t, "Tries: 3 judged", "Earlier tries (2)", "Try 3, start")
+	b.goTo(at)
+	b.reach("case-challenge", `document.querySelector(".pictures")`)
+}
+
+func TestCaseTellsOfSkippedChallenge(t *testing.T) {
+	n := shared.Node(t)
+	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
+	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Reviewer)
+	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)
+	id := made.Text(t, "id")
+	asCustomer(t, n, made.Text(t, "capture_link.url"))
+	branch.Put(t, id, "document_front", good).Want(t, 200)
+	branch.Put(t, id, "selfie", good).Want(t, 200)
+	at := "/console/cases/" + branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Text(t, "case")
+	p.get(t, at).want(t, 200).has(t, "used a capture link, but the video challenge was skipped")
 }

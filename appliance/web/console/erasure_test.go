@@ -41,7 +41,7 @@ func TestBlockedThenErased(t *testing.T) {
 	upload := branch.upload(t, "POST", newVerification, verificationForm(t, e.Document, e.Selfie)).want(t, 303).header.Get("Location")
 	again := find(t, upload, `(ses_\w+)`)
 	key.Do(t, "GET", "/v1/sessions/"+again+"?wait=30s", nil).Want(t, 200)
-	p.get(t, "/console/queue").want(t, 200).has(t, "<bdi>Staff uploads</bdi>")
+	p.get(t, "/console/queue").want(t, 200).has(t, "<bdi>Started by staff</bdi>")
 
 	erase := func(subject string) (before, after *answer) {
 		at := "/console/customers/" + subject + "/erase"

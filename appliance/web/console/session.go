@@ -77,7 +77,7 @@ func (v *requestContext) showSession() error {
 	if seen != nil {
 		p.Fields, p.Applicant = seen.fieldRows(), seen.applicantView()
 		p.Chip, p.Pictures = seen.chipFacts(), seen.withChipPortrait(p.Pictures, s.Session, p.Purpose)
-		p.Challenge = seen.challengeFacts()
+		p.Challenge = seen.challengeView()
 		seen.captionFrames(p.Pictures, s.Session, p.Purpose)
 	}
 	return v.render("Session", p)
