@@ -19,7 +19,8 @@ func (d *resultDetail) challengeView() *ui.Challenge {
 	var c ui.Challenge
 	var all []ui.ChallengeTry
 	for i, t := range slices.Backward(d.Challenge) {
-		one := ui.ChallengeTry{Number: i + 1, Started: t.StartedAt, Findings: wording.ChallengeFindings(t), Steps: wording.ChallengeSteps(t), NoFlash: t.NoFlash}
+		one := ui.ChallengeTry{Number: i + 1, Started: t.StartedAt, Findings: wording.ChallengeFindings(t), Steps: wording.ChallengeSteps(t),
+			NoFlash: t.NoFlash}
 		switch t.Result {
 		case measurement.TryPassed:
 			one.Result = ui.Badge{Text: "Passed", Tone: "good", Icon: "pass"}
@@ -48,7 +49,7 @@ func missingPresence(s *command.Session) string {
 	case s.Ticket.Holder == "":
 		return "A capture link was issued but not used, so there was no video challenge."
 	}
-	return "The customer used a capture link, but the video challenge was skipped, as happens without a working camera. The selfie is only a photograph."
+	return "The customer used a capture link, but the video challenge was skipped, as happens without a working camera or when staff take over."
 }
 
 // captionFrames names the frames that the server kept from the challenge, so that an uploaded frame cannot pass for one.

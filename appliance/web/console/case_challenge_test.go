@@ -110,7 +110,7 @@ func TestChallengeInBrowser(t *testing.T) {
 	b.reach("case-challenge", `document.querySelector(".pictures")`)
 }
 
-func TestCaseTellsOfSkippedChallenge(t *testing.T) {
+func TestRetakeAndSkippedChallenge(t *testing.T) {
 	n := shared.Node(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Reviewer)
@@ -118,6 +118,9 @@ func TestCaseTellsOfSkippedChallenge(t *testing.T) {
 	id := made.Text(t, "id")
 	asCustomer(t, n, made.Text(t, "capture_link.url"))
 	branch.Put(t, id, "document_front", good).Want(t, 200)
+	branch.Put(t, id, "selfie", appliancetest.Outcome(t, "selfie.blurred")).Want(t, 200)
+	branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil)
+	p.get(t, "/console/sessions/"+id+"/progress").want(t, 200).has(t, "Retake requested")
 	branch.Put(t, id, "selfie", good).Want(t, 200)
 	at := "/console/cases/" + branch.Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Text(t, "case")
 	p.get(t, at).want(t, 200).has(t, "used a capture link, but the video challenge was skipped")
