@@ -370,6 +370,12 @@ func TestDiscardedSelfie(t *testing.T) {
 		t.Fatal(err)
 	}
 	evidence := "/v1/sessions/" + id + "/evidence/"
+	subject := "/v1/subjects/" + r.app.Do(t, "GET", "/v1/sessions/"+id, nil).Text(t, "subject")
+	for _, path := range []string{evidence + "selfie", subject + "/report?format=html"} {
+		if a := r.app.Do(t, "GET", path, nil, "Purpose: review"); !strings.Contains(string(a.Body), "discarded after the decision") {
+			t.Errorf("%s: %.300s", path, a.Body)
+		}
+	}
 	r.app.Do(t, "GET", evidence+"selfie", nil, "Purpose: review").Want(t, 404)
 	r.app.Do(t, "GET", evidence+"document_front", nil, "Purpose: review").Want(t, 200)
 	block := appliancetest.Form(t, appliancetest.Part{Name: "session", Bytes: []byte(id)}, appliancetest.Part{Name: "reason", Bytes: []byte("fraud")})

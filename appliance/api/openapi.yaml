@@ -2165,7 +2165,7 @@ paths:
         browser that has opened it; the consent and the pictures are kept.
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
-        required: true
+        required: false
         content:
           application/json:
             schema: {$ref: "#/components/schemas/CaptureRequest"}

@@ -165,7 +165,8 @@ func Refusal(r state.Refusal) error {
 	case state.EvidenceMissing:
 		return problem.New(problem.EvidenceMissing, "the session lacks a usable picture")
 	case state.NoFaceOnFile:
-		return problem.New(problem.NoFaceOnFile, "the customer has no approved identity verification whose face is still stored")
+		return problem.New(problem.NoFaceOnFile, "the customer cannot be re-authenticated at present").
+			WithAdvice("refer the customer to staff, who can see whether a new verification is needed")
 	case state.TooManyAttempts:
 		return problem.New(problem.TooManyAttempts, "too many re-authentications of this customer in a row were not approved")
 	case state.SubjectErased:

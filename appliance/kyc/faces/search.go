@@ -4,6 +4,7 @@ package faces
 
 import (
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 
@@ -131,6 +132,10 @@ func (s *Service) resolveProbe(ctx context.Context, c access.Caller, p Probe) (f
 	if of, err = s.store.Session(c.Tenant, p.Session); err != nil {
 		return first, second, nil, err
 	}
+	if state.IsReauthentication(of) {
+		first, second, err = s.embedSelfie(ctx, c, of)
+		return first, second, of, err
+	}
 	all, err := s.loadSessionTemplates(of)
 	if err != nil {
 		return first, second, nil, err
@@ -139,6 +144,33 @@ func (s *Service) resolveProbe(ctx context.Context, c access.Caller, p Probe) (f
 		second = all[1]
 	}
 	return all[0], second, of, nil
+}
+
+// embedSelfie computes the templates of a re-authentication, which stores none, from its selfie. It audits the access.
+func (s *Service) embedSelfie(ctx context.Context, c access.Caller, row *command.Session) (first, second face.Template, err error) {
+	selfie := state.EvidenceIn(row, state.SlotSelfie)
+	switch {
+	case records.IsSelfieDiscarded(row):
+		return first, second, problem.New(problem.NotFound, "the selfie was discarded after the decision, and a re-authentication keeps no face template").
+			WithField("session").WithAdvice("send a picture of the face, if you have one")
+	case selfie == nil || !records.HasOutcome(row):
+		return first, second, problem.New(problem.NotFound, "the re-authentication is not decided, or its selfie is no longer kept").
+			WithField("session").WithAdvice("wait for the decision, or send a picture of the face")
+	}
+	seen := proposal.Event(c, audit.AccessEvidence, "evidence", selfie.Id)
+	seen.Facts = map[string]string{"session": row.Id, "slot": selfie.Slot}
+	if seen.ObjectSha256, err = hex.DecodeString(selfie.Blob); err != nil {
+		return first, second, err
+	}
+	picture, err := s.store.ReadEvidence(ctx, row, selfie)
+	if err != nil {
+		return first, second, err
+	}
+	defer clear(picture)
+	if err := s.store.AuditAccess(ctx, c, row.Subject, seen); err != nil {
+		return first, second, err
+	}
+	return s.embedder.Embed(ctx, c, picture)
 }
 
 func templateAccessEvent(c access.Caller, of *command.Session) *command.Event {

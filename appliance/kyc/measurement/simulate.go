@@ -190,9 +190,13 @@ func (r *simulation) apply(s Specimen) error {
 	case specimen.Review, "review.approved", "review.rejected":
 		r.similarity = min(r.similarity, (match.Review+match.Match)/2)
 	case "duplicate.face":
-		r.matches = append(r.matches, ruleset.Unique)
+		if r.v.scope.hasSelfie() && r.v.scope.hasDocument() {
+			r.matches = append(r.matches, ruleset.Unique)
+		}
 	case "blocklist.face":
-		r.matches = append(r.matches, ruleset.NotListed)
+		if r.v.scope.hasSelfie() {
+			r.matches = append(r.matches, ruleset.NotListed)
+		}
 
 	case "document.blurred":
 		r.removeMRZ()

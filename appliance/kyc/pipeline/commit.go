@@ -72,8 +72,8 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
 		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
 	cmd.DiscardFrames, cmd.DiscardSelfie = by.Settings.Discard.Frames, by.Settings.Discard.Selfie
-	if r.Assurance.Document != measurement.VisualCheck {
-		cmd.Assurance, cmd.CloningExcluded = r.Assurance.Document, r.Assurance.IsCloningExcluded()
+	if a := r.Assurance; a.Document != measurement.VisualCheck || a.Presence != ruleset.PresencePhoto {
+		cmd.Assurance, cmd.CloningExcluded = a.Document+" "+a.Presence, a.IsCloningExcluded()
 	}
 	for _, reason := range r.Reasons {
 		d.Reasons = append(d.Reasons, records.Reason{Rule: reason.Rule, Signal: reason.Signal, Outcome: records.Outcome(reason.Outcome),

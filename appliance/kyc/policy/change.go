@@ -175,12 +175,26 @@ func (k *Manager) checkVersion(document []byte, s *Settings, recent string) erro
 			return problem.New(problem.ClusterState, "reauthentication cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave reauthentication out")
 		}
+		if _, ok := members["discard"]; ok && !v.SupportsKinds() {
+			return problem.New(problem.ClusterState, "discard cannot be set before the cluster's upgrade is finalised").
+				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave discard out")
+		}
+		if hasMember(members["screening"], "require_rationale") && !v.SupportsScreeningHistory() {
+			return problem.New(problem.ClusterState, "screening.require_rationale cannot be set before the cluster's upgrade is finalised").
+				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave require_rationale out")
+		}
 		if _, ok := members["minimum_age"]; ok && !v.SupportsExpectedIdentity() {
 			return problem.New(problem.ClusterState, "a minimum age (minimum_age) cannot be set before the cluster's upgrade is finalised").
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_age out")
 		}
 		return nil
 	})
+}
+
+// hasMember reports whether a JSON object has a member, whatever its value.
+func hasMember(object json.RawMessage, name string) bool {
+	var members map[string]json.RawMessage
+	return json.Unmarshal(object, &members) == nil && members[name] != nil
 }
 
 // convertWebhooks converts a document's webhooks for the state. It returns nil if the document has no

@@ -45,6 +45,16 @@ func SortedEvidence(all []*command.Evidence) []*command.Evidence {
 	return slices.SortedFunc(slices.Values(all), func(a, b *command.Evidence) int { return strings.Compare(a.Slot, b.Slot) })
 }
 
+// HasOutcome reports whether a session is approved, rejected or in review.
+func HasOutcome(row *command.Session) bool {
+	return row.State == state.Approved || row.State == state.Rejected || row.State == state.InReview
+}
+
+// IsSelfieDiscarded reports whether a session's selfie is gone because the tenant does not keep it after the decision.
+func IsSelfieDiscarded(row *command.Session) bool {
+	return row.DiscardSelfie && state.NeedsSelfie(row.Kind) && HasOutcome(row) && state.EvidenceIn(row, state.SlotSelfie) == nil
+}
+
 // TriesLeft returns how often the picture in a slot may still be replaced, or 0 if the slot is empty.
 func TriesLeft(row *command.Session, slot string) int {
 	for _, e := range row.Evidence {

@@ -134,7 +134,7 @@ func ShortReason(code string) string {
 	case "selfie.blurred", "selfie.light", "selfie.too_small":
 		return "Poor selfie"
 	case "selfie.document":
-		return "Selfie shows the document"
+		return "Selfie is a copy"
 	case "selfie.no_face":
 		return "No face in selfie"
 	case "selfie.several_faces":

@@ -172,6 +172,10 @@ func (s *Service) RequestRetake(ctx context.Context, c access.Caller, of string,
 	if err != nil {
 		return nil, err
 	}
+	session, err := s.store.Session(c.Tenant, row.Session)
+	if err != nil {
+		return nil, err
+	}
 	p := &command.RetakeCase{Session: row.Session, Retakes: map[string]string{}, TtlNs: int64(retakeTime)}
 	var events []*command.Event
 	for _, slot := range slices.Sorted(maps.Keys(pictures)) {
@@ -181,6 +185,10 @@ func (s *Service) RequestRetake(ctx context.Context, c access.Caller, of string,
 		}
 		if !state.LookupSlot(slot).IsPicture() {
 			return nil, problem.New(problem.BadValue, "%.40q is not the slot of a picture", slot).WithField("slot")
+		}
+		if !state.AcceptsSlot(session.Kind, slot) {
+			return nil, problem.New(problem.BadValue, "a session of the kind %s has no %s", session.Kind, slot).WithField("slot").
+				WithAdvice("ask for a picture that the session has")
 		}
 		if !FitsSlot(why, slot) {
 			return nil, problem.New(problem.BadValue, "%s is not a valid retake reason for %s", why, slot).WithField("reason")

@@ -206,6 +206,11 @@ func (s *Service) findEvidence(row *command.Session, which string, fits func(sta
 	i := slices.IndexFunc(all, func(e *command.Evidence) bool {
 		return (e.Slot == which || e.Id == which) && fits(state.LookupSlot(e.Slot))
 	})
+	isFrame := state.LookupSlot(which).Kind == state.FrameSlot
+	if i < 0 && (records.IsSelfieDiscarded(row) && (which == state.SlotSelfie || isFrame) || isFrame && row.DiscardFrames && IsSettled(row.State)) {
+		return nil, problem.New(problem.NotFound, "the session has no %s: the tenant's settings have it discarded after the decision", which).
+			WithField("slot").WithAdvice("its decision can still be read")
+	}
 	if i < 0 && len(all) == 0 && IsSettled(row.State) {
 		return nil, problem.New(problem.NotFound,
 			"the session's pictures were deleted at the end of their retention period").WithField("slot").WithAdvice("its decision can still be read")

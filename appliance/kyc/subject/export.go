@@ -40,6 +40,9 @@ type sessionExport struct {
 	Customer *records.Customer            `json:"monitored_customer,omitempty"` // from a file of the bank
 	Pictures []string                     `json:"pictures,omitempty"`           // paths in the archive
 	Chip     string                       `json:"chip,omitempty"`               // path in the archive
+	// SelfieDiscarded means that the selfie was deleted after the decision.
+	SelfieDiscarded bool `json:"selfie_discarded,omitempty"`
+
 	evidence map[string]*command.Evidence
 	row      *command.Session
 }
@@ -122,7 +125,7 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 		return nil, err
 	}
 	r := &sessionExport{Session: row.Id, Created: time.Unix(0, row.CreatedNs).UTC(), Kind: row.Kind, State: row.State,
-		row: row, evidence: map[string]*command.Evidence{}}
+		SelfieDiscarded: records.IsSelfieDiscarded(row), row: row, evidence: map[string]*command.Evidence{}}
 	if c := row.Consent; c != nil {
 		r.Consent = consent{c.TextVersion, time.Unix(0, c.GivenAtNs).UTC(), c.Channel}
 	}

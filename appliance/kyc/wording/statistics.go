@@ -13,7 +13,7 @@ import (
 func FraudSignal(name string) string {
 	return cmp.Or(map[string]string{
 		ruleset.Print: "Printed data differs from the MRZ", ruleset.NotPhotocopy: "Possible photocopy", ruleset.NotScreen: "Possible screen photo",
-		ruleset.Validity: "Implausible validity period", ruleset.SamePerson: "Several people in the pictures", ruleset.NotDocument: "Selfie shows the document",
+		ruleset.Validity: "Implausible validity period", ruleset.SamePerson: "Several people in the pictures", ruleset.NotDocument: "Selfie is a copy",
 		ruleset.PossibleFace: "Faces clearly differ", ruleset.Match: "Face match below the threshold", ruleset.NoAttack: "Print, screen or mask",
 		ruleset.Liveness: "Liveness not confirmed", ruleset.Unique: "Face on file as another customer", ruleset.NotListed: "Blocklist match",
 		ruleset.Attempts: "Several documents tried", ruleset.Reference: "Ambiguous reference", ruleset.SameIdentity: "Identity changed",

@@ -64,6 +64,8 @@ type Session struct {
 	Chip *measurement.ChipReport `json:"chip,omitempty"`
 	// Challenge lists the tries at the challenge. Frames of the last one are among the pictures.
 	Challenge []measurement.ChallengeTry `json:"challenge,omitempty"`
+	// SelfieDiscarded means that the tenant does not keep the selfie after the decision.
+	SelfieDiscarded bool `json:"selfie_discarded,omitempty"`
 	// PicturesDeleted means that their retention period has ended.
 	PicturesDeleted bool         `json:"pictures_deleted,omitempty"`
 	Retakes         []Retake     `json:"retakes,omitempty"`

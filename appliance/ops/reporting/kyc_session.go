@@ -66,7 +66,8 @@ func (s *Service) addInput(x *Session, u *keys.Subject, row *command.Session) (e
 	if c := row.Consent; c != nil {
 		x.Consent = &Consent{c.TextVersion, timeFromNs(c.GivenAtNs), c.Channel}
 	}
-	x.Pictures, x.PicturesDeleted = listPictures(row.Evidence, false), len(row.Evidence) == 0 && row.SubmittedNs != 0
+	x.Pictures, x.SelfieDiscarded = listPictures(row.Evidence, false), records.IsSelfieDiscarded(row)
+	x.PicturesDeleted = len(row.Evidence) == 0 && row.SubmittedNs != 0 && (state.NeedsDocument(row.Kind) || !x.SelfieDiscarded)
 	if len(row.Metadata) > 0 {
 		if x.Metadata, err = records.OpenMetadata(u, row); err != nil {
 			return err

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"encoding/json"
+	"strings"
 	"time"
 
 	"gatehouse/store/command"
@@ -26,17 +27,26 @@ type messageData struct {
 	Case      string `json:"case,omitempty"`    // set if the session has a review case
 	Webhook   string `json:"webhook,omitempty"` // set in test messages
 	Test      bool   `json:"test,omitempty"`    // set for a test tenant
-	// Assurance is set if a decision rests on more than pictures of the document.
+	// Assurance is set if a decision rests on anything other than pictures of the document and an uploaded selfie.
 	Assurance assurance `json:"assurance,omitzero"`
 }
 
 type assurance struct {
 	Document        string `json:"document"`
-	CloningExcluded bool   `json:"cloning_excluded"`
+	CloningExcluded *bool  `json:"cloning_excluded,omitempty"` // only with a chip
+	Presence        string `json:"presence,omitempty"`
+}
+
+// assuranceOf returns the assurance of a notice, which holds the document's and the presence joined by a space.
+func assuranceOf(n *command.Notice) (a assurance) {
+	if a.Document, a.Presence, _ = strings.Cut(n.Assurance, " "); a.Document == "chip" {
+		a.CloningExcluded = &n.CloningExcluded
+	}
+	return a
 }
 
 func encodeMessage(of *command.Tenant, n *command.Notice) ([]byte, error) {
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
 		messageData{Session: n.Session, State: n.State, Kind: n.Kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
-			Assurance: assurance{n.Assurance, n.CloningExcluded}}})
+			Assurance: assuranceOf(n)}})
 }

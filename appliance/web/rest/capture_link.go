@@ -42,9 +42,12 @@ func (s *Server) createWithLink(w http.ResponseWriter, r *http.Request, c access
 func (s *Server) IssueCaptureLink(w http.ResponseWriter, r *http.Request, id api.SessionID, params api.IssueCaptureLinkParams) {
 	s.handle(w, r, func(c access.Caller) error {
 		var in api.CaptureRequest
-		hash, err := readJSON(r, &in)
-		if err != nil {
-			return err
+		hash := requestHash(r)
+		if r.ContentLength != 0 { // the body is optional
+			var err error
+			if hash, err = readJSON(r, &in); err != nil {
+				return err
+			}
 		}
 		life, err := parseLinkLife(in, "expires_in")
 		if err != nil {

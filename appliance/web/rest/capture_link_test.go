@@ -44,6 +44,8 @@ func TestCaptureLink(t *testing.T) {
 		t.Error("the new link is the old one")
 	}
 
+	op.Do(t, "POST", at+"/capture-link", nil).Want(t, 201)
+
 	// Staff take over.
 	good := appliancetest.Outcome(t, "approved")
 	op.Put(t, id, "document_front", good).Refused(t, "evidence-missing")

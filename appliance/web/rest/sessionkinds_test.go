@@ -39,12 +39,16 @@ func TestReauthentication(t *testing.T) {
 	other := enginetest.Asset(t, "samples/obama.jpg")
 	ok := wantFields(t, again(other), "state", "approved", "face_session", first.Text(t, "id"), "decision.assurance.document", "none")
 	wantFields(t, staff.Do(t, "GET", "/v1/sessions/"+ok.Text(t, "id")+"/result", nil, purpose).Want(t, 200), "kind", "reauthentication")
-	wantFields(t, again(p.Stranger), "state", "rejected")
+	impostor := wantFields(t, again(p.Stranger), "state", "rejected")
 	wantFields(t, again(p.Selfie), "state", "collecting") // the stored picture itself
 	if f, log := search(t, staff, p.Stranger), appliancetest.Counts(home.Leaves(t)); f.Subjects.Compared != 1 || log["template.enrol"] != 1 {
 		t.Errorf("another face was enrolled: %+v, %v", f, log)
 	}
 
+	staff.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", "fraud", "session", impostor.Text(t, "id"))).Want(t, 201)
+	if f := search(t, staff, p.Stranger); f.Subjects.Compared != 1 || len(f.Blocklist.Candidates) != 1 {
+		t.Errorf("the impostor is enrolled, or not on the blocklist: %+v", f)
+	}
 	staff.Do(t, "POST", "/v1/blocklist", fieldsOf(t, nil, "reason", "fraud", "session", first.Text(t, "id"))).Want(t, 201)
 	blocked := wantFields(t, again(other), "state", "review")
 	if a := staff.Do(t, "GET", "/v1/cases/"+blocked.Text(t, "case"), nil, purpose); !strings.Contains(string(a.Body), "blocklist.face") {
@@ -88,6 +92,19 @@ func TestKindsInATestTenant(t *testing.T) {
 		t.Errorf("%s", a.Body)
 	}
 	wantFields(t, staff.Do(t, "GET", "/v1/reports/statistics", nil), "current.totals.reauthentications", "4", "current.totals.document_checks_approved", "1")
+
+	wantFields(t, verify("reauthentication", "duplicate.face"), "state", "approved")
+	wantFields(t, verify("reauthentication", "screening.hit"), "state", "approved")
+	wantFields(t, verify("reauthentication", "blocklist.face"), "state", "review")
+	wantFields(t, verify("document", "duplicate.face"), "state", "approved")
+	wantFields(t, verify("document", "blocklist.face"), "state", "approved")
+	wantFields(t, op.VerifyKind(t, "document", "ben", appliancetest.Outcome(t, "screening.hit")), "state", "review")
+
+	doubtful = "/v1/cases/" + verify("document", "review").Text(t, "case")
+	staff.Do(t, "POST", doubtful+"/claim", nil).Want(t, 200)
+	if a := staff.Do(t, "POST", doubtful+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`)); !strings.Contains(string(a.Body), "has no selfie") {
+		t.Errorf("%s", a.Body)
+	}
 
 	create := func(kind, reference string) *appliancetest.Response {
 		return op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.RequestOfKind(kind, reference)))
