@@ -40,7 +40,7 @@ func TestReauthentication(t *testing.T) {
 	ok := wantFields(t, again(other), "state", "approved", "face_session", first.Text(t, "id"), "decision.assurance.document", "none")
 	wantFields(t, staff.Do(t, "GET", "/v1/sessions/"+ok.Text(t, "id")+"/result", nil, purpose).Want(t, 200), "kind", "reauthentication")
 	impostor := wantFields(t, again(p.Stranger), "state", "rejected")
-	wantFields(t, again(p.Selfie), "state", "collecting") // the stored picture itself
+	wantFields(t, again(p.Selfie), "state", "review") // the stored picture itself
 	if f, log := search(t, staff, p.Stranger), appliancetest.Counts(home.Leaves(t)); f.Subjects.Compared != 1 || log["template.enrol"] != 1 {
 		t.Errorf("another face was enrolled: %+v, %v", f, log)
 	}
