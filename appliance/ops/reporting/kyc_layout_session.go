@@ -106,7 +106,8 @@ func (x *Session) votes() (all []string) {
 // parts lays out a session. It leaves out the parts for which there is nothing to say.
 func (x *Session) parts() (all []document.Section) {
 	for _, p := range []document.Section{{Title: "Session and consent", Blocks: []document.Block{x.facts()}},
-		{Title: "Pictures", Blocks: slices.Concat(x.discardBlocks(), x.pictureBlocks(), x.retakeBlocks())}, {Title: "Identity data", Blocks: x.identityBlocks()},
+		{Title: "Pictures", Blocks: slices.Concat(x.discardBlocks(), x.pictureBlocks(), x.retakeBlocks())},
+		{Title: "Identity data", Blocks: x.identityBlocks()},
 		{Title: "Decision of the rules", Blocks: x.decisionBlocks()}, {Title: "Manual review", Blocks: x.Case.blocks()},
 		{Title: "Screening", Blocks: x.screeningBlocks()}, {Title: "Checks", Blocks: x.checkBlocks()}} {
 		if len(p.Blocks) > 0 {

@@ -102,7 +102,8 @@ func TestKindsInATestTenant(t *testing.T) {
 
 	doubtful = "/v1/cases/" + verify("document", "review").Text(t, "case")
 	staff.Do(t, "POST", doubtful+"/claim", nil).Want(t, 200)
-	if a := staff.Do(t, "POST", doubtful+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`)); !strings.Contains(string(a.Body), "has no selfie") {
+	a := staff.Do(t, "POST", doubtful+"/retake", appliancetest.JSON(`{"pictures":[{"slot":"selfie"}]}`))
+	if !strings.Contains(string(a.Body), "has no selfie") {
 		t.Errorf("%s", a.Body)
 	}
 
