@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"time"
 
 	"gatehouse/store/command"
@@ -19,7 +20,7 @@ const (
 	TicketLife = 4 * time.Hour
 	// StaffWait is how long a session stays open for staff, so that the customer can call or come on the next day.
 	StaffWait = 24 * time.Hour
-	// MaxTicketRequests limits a customer's moves and requests for staff, because each writes to the audit log.
+	// MaxTicketRequests limits a customer's moves, withdrawn backs and requests for staff, because each writes to the audit log.
 	MaxTicketRequests = 20
 )
 
@@ -162,8 +163,11 @@ func (a *applier) changeTicket(p *command.ChangeTicket) error {
 	switch {
 	case p.Consent != nil && s.Consent == nil && t != nil:
 		s.Consent = p.Consent
-	case p.NoBack && t != nil && !t.NoBack:
+	case p.NoBack && t != nil && (!t.NoBack || EvidenceIn(s, SlotBack) != nil):
 		t.NoBack = true
+		if err := a.withdrawBack(s); err != nil {
+			return err
+		}
 	case p.AskStaff && t != nil && t.StaffAskedNs == 0:
 		t.StaffAskedNs = a.ProposedAtNs
 		t.Requests++
@@ -181,6 +185,43 @@ func (a *applier) changeTicket(p *command.ChangeTicket) error {
 		return nil
 	}
 	return a.saveTicket(s, was)
+}
+
+// severalDocuments is the reason for which both sides are refused if they belong to different documents.
+const severalDocuments = "document.several"
+
+// withdrawBack removes a back that was sent by mistake, and its refusal. That gives the slot its tries back, so it
+// counts as a request.
+func (a *applier) withdrawBack(s *command.Session) error {
+	back := EvidenceIn(s, SlotBack)
+	if back == nil {
+		return nil
+	}
+	if !MayMove(s.Ticket) || IsKeptForReviewer(s, SlotBack) {
+		return refuse(TriesUsedUp)
+	}
+	s.Ticket.Requests++
+	s.Evidence = slices.DeleteFunc(s.Evidence, func(e *command.Evidence) bool { return e == back })
+	if front := EvidenceIn(s, SlotFront); front.GetRefused() == severalDocuments && back.Refused == severalDocuments {
+		front.Refused, front.OnArrival = "", false // the next verification asks again if the front alone shows two
+	}
+	if firstSlotToRetake(s) == "" {
+		s.Failure = ""
+	}
+	return a.retireEvidence(s, back)
+}
+
+// IsKeptForReviewer reports whether a reviewer has asked for other pictures only, so that the customer must leave a slot
+// as it is. The document's sides and its chip count as one, because another document replaces them all.
+func IsKeptForReviewer(s *command.Session, slot string) bool {
+	isAsked := func(slot string) bool {
+		e := EvidenceIn(s, slot)
+		return e.GetRefused() != "" || e.GetTries() > 0 // the request has reset the tries
+	}
+	if slot == SlotSelfie {
+		return AwaitsRetake(s) && !isAsked(slot)
+	}
+	return AwaitsRetake(s) && !isAsked(SlotFront) && !isAsked(SlotBack) && s.BackMissing == ""
 }
 
 // waiveRetakes lets staff submit the session of a customer who has given up. If a picture is unusable, the session

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"html/template"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -75,6 +76,14 @@ func (d *data) BackLink() string {
 		return d.Links.Page
 	}
 	return d.Links.Previous
+}
+
+// Destination names where Links.Return leads: the tenant, or else its site.
+func (d *data) Destination() string {
+	if u, err := url.Parse(d.Links.Return); err == nil && d.Brand.Name == "" {
+		return u.Hostname()
+	}
+	return d.Brand.Name
 }
 
 // progress tells for each part of the flow whether the customer has reached it.

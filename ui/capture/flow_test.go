@@ -121,6 +121,7 @@ func TestPicturesAreCheckedAndSent(t *testing.T) {
 	b.Choose("#picture", "notes.txt", []byte("text"))
 	b.Until(`document.querySelector("#file").innerText.includes("notes.txt")`)
 	refused("open this file")
+	b.Until(`document.querySelector("#use").innerText === "Choose another file" && document.querySelector("#retake").innerText === "Use camera"`)
 	b.Choose("#picture", "large.jpg", []byte("large"))
 	b.Until(`document.querySelector("#file").innerText.includes("large.jpg")`)
 	refused("too large")
@@ -222,4 +223,29 @@ func TestThePageFollowsTheSession(t *testing.T) {
 	audit(t, b, "expiring")
 	b.Click("#expiry button")
 	b.Until(`document.querySelector("#expiry").hidden && document.querySelector("#agree").checked`)
+}
+
+func TestBlurredFileGetsAWarning(t *testing.T) {
+	s := newSite(t)
+	b := s.open(t)
+	s.show(b, fullView(Front))
+	var featureless bytes.Buffer
+	if err := jpeg.Encode(&featureless, image.NewGray(image.Rect(0, 0, 600, 400)), nil); err != nil {
+		t.Fatal(err)
+	}
+	b.Choose("#picture", "photo.jpg", featureless.Bytes())
+	b.Until(`document.querySelector("#hint").innerText.includes("blurred")`)
+	b.See("#use")
+}
+
+func TestFrozenPictureCostsNoTry(t *testing.T) {
+	s := newSite(t)
+	s.HandleFunc("POST /challenge", func(http.ResponseWriter, *http.Request) { t.Error("a try was started") })
+	b := s.open(t)
+	s.show(b, fullView(Challenge))
+	b.See("[data-phase=intro]")
+	// Frames go on arriving, but they are all the same.
+	b.Run(`CanvasRenderingContext2D.prototype.getImageData = (x, y, w, h) => { const p = new ImageData(w, h); p.data.fill(99); return p }`)
+	b.Run(`document.querySelector("#begin").click()`)
+	b.Until(`document.querySelector("#problem").innerText.includes("frozen")`)
 }

@@ -66,6 +66,9 @@ type View struct {
 	// The steps that this kind of session has.
 	HasDocument, HasSelfie, HasChallenge bool
 
+	// The pictures that cannot be replaced any more.
+	IsDocumentFinal, IsSelfieFinal bool
+
 	IsTest  bool // the tenant accepts only specimens
 	Terms   Terms
 	Problem Problem

@@ -450,3 +450,36 @@ func FuzzSessionOf(f *testing.F) {
 		}
 	})
 }
+
+func TestBackSentByMistake(t *testing.T) {
+	b, ctx := newBank(t, command.Version), t.Context()
+	c, _ := b.consented()
+	must(t, b.Put(ctx, c, picture(state.SlotFront, 1)))
+	must(t, b.SkipBack(ctx, c))
+	must(t, b.Put(ctx, c, picture(state.SlotBack, 2)))
+	must(t, b.Service.Submit(ctx, c))
+	const several = "document.several"
+	b.askAgain(c, state.SlotBack, several)
+	if v := b.at(c, capture.StepBack); !v.CanSkipBack {
+		t.Errorf("%+v", v)
+	}
+	must(t, b.Put(ctx, c, picture(state.SlotBack, 3)))
+	must(t, b.Service.Submit(ctx, c))
+	b.Do(command.Type_RETURN, kyctest.Bank, &command.Return{Session: c.Session, Attempt: b.Session(c.Session).Attempt, Slot: state.SlotBack,
+		Reason: several, Retakes: map[string]string{state.SlotFront: several, state.SlotBack: several}})
+	must(t, b.SkipBack(ctx, c))
+	if v := b.at(c, capture.StepSubmit); v.HasBack || b.Session(c.Session).Failure != "" {
+		t.Errorf("the back or its refusal is left: %v", b.Session(c.Session))
+	}
+	must(t, b.Service.Submit(ctx, c))
+}
+
+func TestOnlyWhatAReviewerAskedForHasTries(t *testing.T) {
+	row := &command.Session{Kind: state.KindIdentity, State: state.Collecting, Outcome: state.InReview, SubmittedNs: 1,
+		Evidence: []*command.Evidence{{Slot: state.SlotFront}, {Slot: state.SlotSelfie, Refused: "selfie.blurred"}}}
+	for _, p := range capture.Pictures(row) {
+		if isAsked := p.Slot == state.SlotSelfie; isAsked != (p.TriesLeft > 0) || isAsked == p.Done {
+			t.Errorf("%+v", p)
+		}
+	}
+}

@@ -52,6 +52,8 @@ func (s *Service) Put(ctx context.Context, c Caller, up session.Upload) error {
 		return problem.New(problem.EvidenceMissing, "the consent is missing").WithField("consent").WithAdvice("consent first")
 	case state.AwaitsStaff(row):
 		return stoppedError()
+	case state.IsKeptForReviewer(row, up.Slot):
+		return problem.New(problem.TriesUsedUp, "this picture was not asked for again").WithField("slot")
 	}
 	up.Session, up.Repeated = c.Session, false
 	_, err = s.sessions.Put(ctx, c.Caller, up)
@@ -62,7 +64,8 @@ func stoppedError() error {
 	return problem.New(problem.SessionClosed, "the verification waits for staff").WithAdvice("resume it first")
 }
 
-// SkipBack records that the document has no back, as with a passport. The verification may still ask for one.
+// SkipBack records that the document has no back, as with a passport, and removes one that was sent. The verification
+// may still ask for one.
 func (s *Service) SkipBack(ctx context.Context, c Caller) error {
 	return s.choose(ctx, c, &command.ChangeTicket{NoBack: true}, audit.SessionBackSkip)
 }
@@ -88,7 +91,7 @@ func (s *Service) change(ctx context.Context, c Caller, p *command.ChangeTicket,
 }
 
 // Submit sends the session to verification. It does nothing if that has happened already, as after a double tap or in
-// a second tab.
+// a second tab. A re-authentication that only staff can take further goes to StepStaff.
 func (s *Service) Submit(ctx context.Context, c Caller) error {
 	row, err := s.store.Session(c.Tenant, c.Session)
 	switch {
@@ -101,6 +104,9 @@ func (s *Service) Submit(ctx context.Context, c Caller) error {
 		err = s.sessions.SubmitAdmitted(ctx, c.Caller, c.Session)
 	case s.hasEnded(row):
 		return &Denial{Ended, c.Tenant}
+	}
+	if isKind(err, problem.TooManyAttempts) || isKind(err, problem.NoFaceOnFile) {
+		return s.AskStaff(ctx, c)
 	}
 	if isKind(err, problem.SessionClosed) {
 		return nil

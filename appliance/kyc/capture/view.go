@@ -34,6 +34,8 @@ type View struct {
 	Retake string
 	// CanSkipBack means that SkipBack would end StepBack.
 	CanSkipBack bool
+	// HasBack means that a picture of the back was sent.
+	HasBack bool
 	// CanMove and CanResume are false once the customer has moved or asked for staff too often.
 	CanMove, CanResume bool
 	// Challenge means that the session's kind has a challenge.
@@ -68,7 +70,7 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 		return nil, &Denial{why, c.Tenant}
 	}
 	v := &View{Session: row.Id, Kind: row.Kind, Step: StepOf(row), Pictures: Pictures(row), Test: c.Test == state.SpecimenTenant,
-		Challenge: state.NeedsSelfie(row.Kind), ChipNonce: row.ChipNonce, Expires: time.Unix(0, row.Ticket.HolderUntilNs).UTC()}
+		Challenge: state.NeedsSelfie(row.Kind), Expires: time.Unix(0, row.Ticket.HolderUntilNs).UTC()}
 	if v.Branding, err = s.Branding(c.Tenant, language); err != nil {
 		return nil, err
 	}
@@ -78,7 +80,10 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 		}
 	}
 	v.CanMove, v.CanResume = state.MayMove(row.Ticket), state.MayResume(row.Ticket)
-	v.CanSkipBack = v.Step == StepBack && v.Retake == ""
+	v.CanSkipBack, v.HasBack = v.Step == StepBack && row.BackMissing == "", state.EvidenceIn(row, state.SlotBack) != nil
+	if state.NeedsDocument(row.Kind) {
+		v.ChipNonce = row.ChipNonce
+	}
 	return v, nil
 }
 
@@ -110,7 +115,11 @@ func Pictures(row *command.Session) (all []Picture) {
 		if slot == state.SlotBack && e == nil {
 			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0)
 		}
-		all = append(all, Picture{slot, done, max(0, int(state.MaxTries(slot))-int(e.GetTries()))})
+		left := max(0, int(state.MaxTries(slot))-int(e.GetTries()))
+		if state.IsKeptForReviewer(row, slot) {
+			left = 0
+		}
+		all = append(all, Picture{slot, done, left})
 	}
 	return all
 }

@@ -77,6 +77,21 @@ func TestReauthentication(t *testing.T) {
 		}
 		wantStep(t, app.Do(t, "GET", l.path(), nil), "done")
 	}
+
+	// Links that were issued while attempts were left lead to staff once there are none.
+	links := make([]*link, state.DefaultMaxReauthentications)
+	for i := range links {
+		links[i] = first.ofKind(t, state.KindReauthentication)
+	}
+	var last *appliancetest.Response
+	for _, l := range links {
+		app := l.consented(t)
+		if a := app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(appliancetest.Outcome(t, "selfie.document"))); bytes.Contains(a.Body, []byte("chip_nonce")) {
+			t.Errorf("a re-authentication has no chip: %s", a.Body)
+		}
+		last = app.Do(t, "POST", l.path()+"/submit", nil)
+	}
+	wantStep(t, last, "staff")
 }
 
 func TestTooManyRequestsEndWithStaff(t *testing.T) {

@@ -156,3 +156,34 @@ func TestSealedNodeOffersAnotherTry(t *testing.T) {
 	testwait.Until(t, func() bool { return browser.Do(t, "GET", "/capture/ready", nil).Status == 200 }, n.Log)
 	wantPage(t, browser.Do(t, "GET", find(t, page, `id="retry"[^>]* href="([^"]+)"`), nil), 200, "consent")
 }
+
+func TestBackInTwoTabs(t *testing.T) {
+	n := shared.Node(t)
+	l, browser := newLink(t, n), newBrowser(t, n)
+	post := func(path string, body *appliancetest.Body) *appliancetest.Response {
+		return browser.Do(t, "POST", l.path()+path, body)
+	}
+	wantKeep := func(want bool) {
+		t.Helper()
+		page := wantPage(t, browser.Do(t, "GET", l.path()+"?step=document_back", nil), 200, "document_back")
+		find(t, page, `id="(skip)"`)
+		find(t, page, `action="[^"]+/document_back(\?replace)"`)
+		if got := strings.Contains(string(page.Body), `id="keep"`); got != want {
+			t.Errorf("the session has a back: %v", got)
+		}
+	}
+	post("/consent", fields("agree=yes&version="+find(t, l.started(t, browser), `name="version" value="([^"]+)"`)))
+	post("/evidence/document_front", file(t, approved(t)))
+	post("/skip/document_back", nil)
+	find(t, wantPage(t, post("/evidence/document_back", file(t, approved(t))), 409, "selfie"), hasProblem)
+	wantKeep(false)
+	wantPage(t, post("/evidence/document_back?replace", file(t, approved(t))), 200, "selfie")
+	wantKeep(true)
+	wantPage(t, post("/skip/document_back", nil), 200, "selfie")
+	wantKeep(false)
+
+	find(t, post("/evidence/selfie", file(t, appliancetest.Outcome(t, "selfie.blurred"))), hasProblem)
+	for _, way := range []string{"staff", "device"} {
+		find(t, browser.Do(t, "GET", l.path()+"?show="+way, nil), `id="problem"[^>]*(hidden)`)
+	}
+}

@@ -70,7 +70,10 @@ func (v *visit) stepPage(p progress, earlier, show string) *ui.View {
 		page.Links.Move = at + "/move"
 	}
 	if way := ui.State(show); p.Step != tickets.StepStaff && (way == ui.Help || way == ui.Device || way == ui.Staff) {
-		page.State = way
+		page.State, page.Advice, page.Tries, page.Links.Skip = way, "", 0, ""
+	}
+	if ui.Problem(show) == ui.Stale {
+		page.Problem = ui.Stale
 	}
 	return page
 }
@@ -102,16 +105,23 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 		}
 	case page.State == ui.Ready:
 		page.Links.Submit = at + "/submit"
+		isFinal := func(slot string) bool { i := indexOf(slot); return i >= 0 && p.Pictures[i].TriesLeft == 0 }
+		page.IsDocumentFinal, page.IsSelfieFinal = isFinal(state.SlotFront), isFinal(state.SlotSelfie)
 	case p.Pictures[shown].TriesLeft == 0:
 		page.State = ui.Staff
-	default:
-		page.Links.Upload = at + "/evidence/" + p.Pictures[shown].Slot
-		if page.Taken {
-			return
-		}
-		page.Advice = p.Retake
 		if p.CanSkipBack {
 			page.Links.Skip = at + "/skip/" + state.SlotBack
+		}
+	default:
+		page.Links.Upload = at + "/evidence/" + p.Pictures[shown].Slot
+		if page.State == ui.Back && (page.Taken || p.CanSkipBack) {
+			page.Links.Skip = at + "/skip/" + state.SlotBack
+		}
+		if page.Taken {
+			page.Links.Upload += "?replace"
+			page.Taken = page.State != ui.Back || p.HasBack
+		} else {
+			page.Advice = p.Retake
 		}
 	}
 }
@@ -120,7 +130,11 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 func (v *visit) refusalPage(r *refusal, cause error) *ui.View {
 	if v.caller.Session != "" && (r.problem != "" || r.state == ui.Staff) {
 		if p, err := v.progress(); err == nil {
-			page := v.stepPage(p, v.r.PathValue("slot"), string(r.state))
+			earlier := v.r.PathValue("slot")
+			if r == errWrongStep {
+				earlier = ""
+			}
+			page := v.stepPage(p, earlier, string(r.state))
 			page.Problem = r.problem
 			return page
 		}

@@ -31,6 +31,9 @@ func (v *visit) putPicture() error {
 	if v.r.ContentLength > limits.MaxBytes+maxPartHeader {
 		return problem.New(problem.TooLarge, "the picture has more than %d bytes", limits.MaxBytes)
 	}
+	if err := v.checkStep(slot); err != nil {
+		return err
+	}
 	if kind, _ := v.contentType(); kind == envelope.MediaType && !v.acquire(v.envelopes, v.caller.Session) {
 		return errTooMany
 	}
@@ -48,6 +51,19 @@ func (v *visit) putPicture() error {
 		return err
 	}
 	return v.nextUnless(v.Tickets.Put(v.r.Context(), v.caller, session.Upload{Slot: slot, Body: picture}))
+}
+
+// checkStep refuses the upload of a tab that shows a step which is over, because it would undo what the customer did in
+// another. The page of an earlier picture says that it means to replace it, and an app sends pictures in any order.
+func (v *visit) checkStep(slot string) error {
+	if v.isApp() || v.r.URL.Query().Has("replace") {
+		return nil
+	}
+	view, err := v.Tickets.View(v.r.Context(), v.caller, v.language())
+	if err == nil && string(view.Step) != slot {
+		return errWrongStep
+	}
+	return err
 }
 
 // putChip stores one reading of the document's chip, which only an app can make.

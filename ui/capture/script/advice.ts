@@ -12,6 +12,9 @@ const clippedLevel = 250;
 /** The step in brightness that counts as an edge, and not as noise. */
 const edgeStep = 14;
 
+/** The sharpness below which print is blurred, in a picture whose longer side has about 480 pixels. */
+const leastSharpness = 0.25;
+
 interface Look {
   mean: number;
   /** The fraction of clipped pixels. */
@@ -85,6 +88,11 @@ function documentFit(picture: Grey, guide: Rect): Advice | undefined {
   return Math.min(left, right, top, bottom) > 0 && Math.max(left, right, top, bottom) < filled + 0.1 ? "document_closer" : "no_document";
 }
 
+/** Reports whether a whole picture is blurred, wherever in it the document lies. */
+export function isBlurred(picture: Grey): boolean {
+  return look(picture, centred(picture, 0.9 * picture.width, 0.9 * picture.height)).sharpness < leastSharpness;
+}
+
 /** Returns the most urgent advice on the visible part of a frame that should show a document. */
 export function adviseOnDocument(picture: Grey, before?: Grey): Advice {
   const ratio = 1.5;
@@ -98,7 +106,7 @@ export function adviseOnDocument(picture: Grey, before?: Grey): Advice {
   if (fit) return fit;
   if (clipped > 0.05) return "glare";
   if (motion > 14) return "steady";
-  return detail < 0.02 || sharpness < 0.25 ? "blurred" : "good";
+  return detail < 0.02 || sharpness < leastSharpness ? "blurred" : "good";
 }
 
 /**

@@ -29,6 +29,8 @@ export class Camera {
   hasOthers = false;
   /** Whether the preview should be mirrored. Photographs and frames never are. */
   isMirrored = false;
+  /** Whether the camera ceased to be live because its picture stood still. It holds during the restart that follows. */
+  hasFrozen = false;
 
   private stream?: MediaStream;
   private chosenDevice?: string;
@@ -123,6 +125,7 @@ export class Camera {
   private report(state: CameraState): void {
     if (state === this.state) return;
     this.state = state;
+    if (state === "live") this.hasFrozen = false;
     this.onState(state);
   }
 
@@ -221,6 +224,7 @@ export class Camera {
 
   /** Restarts the camera once, which cures most drivers, before it troubles the customer. */
   private recover(trouble: Trouble): void {
+    this.hasFrozen = trouble === "frozen";
     if (this.mayRestart) {
       this.mayRestart = false;
       return void this.open("unplugged");

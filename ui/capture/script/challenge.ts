@@ -19,9 +19,9 @@ export interface ChallengeView {
 
 /**
  * How a try ended. After "finished" and "refused" the server knows what comes next. After "interrupted" (the camera was
- * lost) and "offline" the customer can start again.
+ * lost), "frozen" (its picture stands still) and "offline" the customer can start again.
  */
-export type Outcome = "finished" | "interrupted" | "offline" | "refused";
+export type Outcome = "finished" | "interrupted" | "frozen" | "offline" | "refused";
 
 export interface ChallengeOptions {
   url: string;
@@ -65,6 +65,8 @@ const pauseMs = 1500;
 const longestStepMs = 8000;
 /** No colour is shown for less, even after a stall. That is at most 1.5 flashes a second, and WCAG 2.3.1 allows three. */
 const shortestColourMs = 334;
+/** Looks are counted instead of time, so that a page that was stalled does not blame the camera. */
+const looksUntilFrozen = 15;
 const [requestMs, retryForMs] = [30_000, 60_000];
 
 /** Ended ends a try early. */
@@ -80,6 +82,7 @@ export async function runChallenge(camera: Camera, options: ChallengeOptions): P
   try {
     view.instruct("centre", 0);
     await centre(camera, firstCentreMs, options);
+    await requireMotion(camera, signal);
     const start = new Blob([JSON.stringify({ no_flash: noFlash })], { type: "application/json" });
     let status = await send(url, start, 0, options);
     while (status.state === "running" && status.step) {
@@ -111,6 +114,16 @@ async function centre(camera: Camera, ms: number, { detector, view, signal }: Ch
   view.advise(null);
   if (signal.aborted) throw signal.reason;
   if (camera.state !== "live") throw new Ended("interrupted");
+}
+
+/** Keeps a frozen camera from costing a try. Some go on delivering frames, so only the sensor's noise tells. */
+async function requireMotion(camera: Camera, signal: AbortSignal): Promise<void> {
+  const first = camera.sample(frameSide).data;
+  for (let look = 0; look < looksUntilFrozen; look++) {
+    await sleep(100, signal);
+    if (camera.sample(frameSide).data.some((value, i) => value !== first[i])) return;
+  }
+  throw new Ended("frozen");
 }
 
 /** Shows a step and grabs its frames. They are encoded later, so that nothing disturbs the timing. */
@@ -176,7 +189,7 @@ async function pack({ nonce, previous }: Status, step: Step, frames: Frame[], si
     listed.push({ sha256, at_ms: ms });
     jpegs.push(jpeg);
   }
-  if (jpegs.length < step.min_frames) throw new Ended("interrupted");
+  if (jpegs.length < step.min_frames) throw new Ended("frozen");
   const form = new FormData();
   form.append("manifest", JSON.stringify({ nonce, step: step.number, previous, frames: listed }));
   jpegs.forEach((jpeg, i) => form.append("frame", jpeg, `${i + 1}.jpg`));

@@ -15,11 +15,11 @@ function newView(stage: Stage, noFlash: boolean): ChallengeView {
       const [words, icon] = [text(`instruction.${instruction}`), icons[instruction]];
       stage.box.dataset.instruction = instruction;
       element("#title").textContent = words;
-      stage.hint(icon ? text("status.slowly") : "", icon, "good");
+      stage.hint(icon ? text("status.slowly") : "", icon);
       stage.say(words);
     },
     advise: (advice) => (advice ? stage.advise(advice) : stage.hint("")),
-    progress: (fraction) => (ring.style.strokeDashoffset = fraction > 0 ? String(1 - fraction) : ""),
+    progress: (fraction) => (ring.style.strokeDashoffset = fraction > 0 ? String(Math.min(0.999, fraction)) : ""),
     paint(colour: string | null): void {
       const wasHidden = flash.hidden;
       const hadFocus = flash.contains(document.activeElement);
@@ -52,7 +52,7 @@ export function runChallengeStep(): void {
     remember("no-flash", (noFlash.checked = true));
     stop(null);
   };
-  const stage = new Stage("face", (isLive) => (isLive ? stage.enter("intro") : stop("interrupted")));
+  const stage = new Stage("face", (isLive) => (isLive ? stage.enter("intro") : stop(stage.camera.hasFrozen ? "frozen" : "interrupted")));
 
   const run = async (): Promise<void> => {
     const { signal } = (running = new AbortController());

@@ -1,7 +1,9 @@
 // The steps that take one picture: the document's sides and the selfie.
 
+import { isBlurred } from "./advice";
 import { guide } from "./guidance";
 import { advance, element, showProblem, state, text } from "./page";
+import { newCanvas, toGrey } from "./pixels";
 import { Stage } from "./stage";
 import { compress, upload } from "./upload";
 import { sleep } from "./wait";
@@ -11,11 +13,28 @@ const maxSide = { document: 3600, face: 2000 };
 /** How long the shutter rests, so that the customer can turn the card over or correct what made them retake. */
 const restMs = 2000;
 
+/** Reports whether a loaded image is blurred, at the size at which the guidance looks at a document. */
+function looksBlurred(image: HTMLImageElement): boolean {
+  const scale = Math.min(1, 480 / Math.max(image.naturalWidth, image.naturalHeight));
+  const [width, height] = [Math.ceil(scale * image.naturalWidth), Math.ceil(scale * image.naturalHeight)];
+  const context = newCanvas(width, height);
+  context.imageSmoothingQuality = "medium";
+  context.drawImage(image, 0, 0, width, height);
+  return isBlurred(toGrey(context.getImageData(0, 0, width, height)));
+}
+
+/** Returns a function that switches a button between its label and the one in data-other. */
+function relabeller(button: HTMLElement): (isOther: boolean) => void {
+  const label = button.textContent;
+  return (isOther) => (button.textContent = isOther ? (button.dataset.other ?? label) : label);
+}
+
 /** Runs a photo step. */
 export function runPhotoStep(): void {
   const subject = state === "selfie" ? "face" : "document";
   const input = element<HTMLInputElement>("#picture");
   const preview = element<HTMLImageElement>("#preview");
+  const [relabelUse, relabelRetake] = [relabeller(element("#use")), relabeller(element("#retake"))];
   let picture: Blob | undefined;
   let needsRest = state === "document_back";
   let task = new AbortController();
@@ -43,6 +62,8 @@ export function runPhotoStep(): void {
   const show = (taken: Blob, name = ""): void => {
     nextTask();
     picture = taken;
+    relabelUse(false);
+    relabelRetake(taken instanceof File);
     stage.camera.stop();
     stage.enter("preview");
     element("#file bdi").textContent = name;
@@ -60,6 +81,11 @@ export function runPhotoStep(): void {
     const result = await upload(url, await compress(taken, maxSide[subject]), signal, () => stage.hint(text("status.retrying"), "rotate", "warn"));
     if (result === "next") return advance();
     if (result === "no_tries") return advance("?show=staff");
+    if (result === "stale") return advance("?show=stale");
+    if (result === "not_picture" || result === "too_large") {
+      picture = undefined; // sending it again cannot help
+      relabelUse(true);
+    }
     stage.enter("preview");
     showProblem(result);
   };
@@ -69,10 +95,16 @@ export function runPhotoStep(): void {
     preview.removeAttribute("src");
     if (stage.phase === "preview") stage.hint("");
   });
+  preview.addEventListener("load", () => {
+    if (subject !== "document" || stage.phase !== "preview" || !(picture instanceof File) || !looksBlurred(preview)) return;
+    stage.hint(text("status.blurred"), "warning", "warn");
+    stage.say(text("status.blurred"));
+  });
   element("#shutter").addEventListener("click", () => stage.phase === "live" && run(async () => show(await stage.camera.photograph())));
   element("#use").addEventListener("click", () => {
     const taken = picture;
-    if (taken && stage.phase === "preview") run((signal) => send(taken, signal));
+    if (!taken) element("#choose").click();
+    else if (stage.phase === "preview") run((signal) => send(taken, signal));
   });
   element("#retake").addEventListener("click", () => {
     nextTask();

@@ -36,15 +36,16 @@ export async function compress(file: Blob, maxSide: number): Promise<Blob> {
   }
 }
 
-/** How an upload ended: the server knows what comes next, the picture has no tries left, or there is a problem to show. */
-export type Result = "next" | "no_tries" | "too_large" | "not_picture" | "busy" | "offline";
+/** How an upload ended: the server knows what comes next, the step was over, no try is left, or there is a problem to show. */
+export type Result = "next" | "stale" | "no_tries" | "too_large" | "not_picture" | "busy" | "offline";
 
 /** Interprets a refusal, which may also be a proxy's. */
-async function explain(response: Response): Promise<Result> {
+async function explain(response: Response, isRepeated: boolean): Promise<Result> {
   const { code }: { code?: string } = await response.json().catch(() => ({}));
   if (response.status === 413) return "too_large";
   if (code === "not_a_picture" || code === "bad_request") return "not_picture";
   if (code === "no_tries") return code;
+  if (code === "wrong_step" && !isRepeated) return "stale"; // otherwise an earlier attempt may have arrived
   return !code || code === "forbidden" ? "busy" : "next";
 }
 
@@ -60,7 +61,7 @@ export async function upload(url: string, picture: Blob, signal: AbortSignal, on
         fetch(url, { method: "POST", body, headers: { Accept: "application/json" }, signal }),
       );
       if (response.ok) return "next";
-      if (response.status < 500 && response.status !== 408 && response.status !== 429) return await explain(response);
+      if (response.status < 500 && response.status !== 408 && response.status !== 429) return await explain(response, attempt > 1);
       failure = "busy";
       seconds = Math.max(seconds, Math.min(15, Number(response.headers.get("Retry-After")) || 0));
     } catch {
