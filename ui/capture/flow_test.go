@@ -245,7 +245,7 @@ func TestFrozenPictureCostsNoTry(t *testing.T) {
 	s.show(b, fullView(Challenge))
 	b.See("[data-phase=intro]")
 	// Frames go on arriving, but they are all the same.
-	b.Run(`CanvasRenderingContext2D.prototype.getImageData = (x, y, w, h) => { const p = new ImageData(w, h); p.data.fill(99); return p }`)
-	b.Run(`document.querySelector("#begin").click()`)
+	b.Run(`CanvasRenderingContext2D.prototype.getImageData = (x, y, w, h) => { const p = new ImageData(w, h); p.data.fill(99); return p };
+		document.querySelector("#begin").click()`)
 	b.Until(`document.querySelector("#problem").innerText.includes("frozen")`)
 }
