@@ -131,7 +131,8 @@ func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 			? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
 			: !window.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
 			|| ` + clicking("#use") + ` || ` + clicking("[data-phase=intro] ~ * #begin") + `
-			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + ` || ` + clicking("#retry") + `)) && false`)
+			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `
+			|| ` + clicking("#retry") + `)) && false`)
 		state := c.stored("state")
 		if state == "unavailable" && isStrict() {
 			c.t.Fatalf("the page is unavailable after %v", states)
