@@ -127,7 +127,7 @@ func isAllowed(path []Kind, from int) bool {
 // drawColours draws a sequence in which every colour differs from the two before it. The colours are the six hues of
 // the screen's primaries. Brightness alone is not used, because auto exposure and movement change it too.
 func drawColours(random *rand.Rand) Step {
-	const on, off = 255, 70 // off keeps red below the saturation of WCAG's red flash
+	const on, off = 255, 100 // red is then less than 0.8 of the linear light, where WCAG's saturated red begins
 	palette := [...]Colour{{on, off, off}, {off, on, off}, {off, off, on}, {off, on, on}, {on, off, on}, {on, on, off}}
 	s := Step{Kind: Colours, DurationMS: colourCount * int(ColourTime.Milliseconds()), IntervalMS: colourIntervalMS}
 	for len(s.Colours) < colourCount {
