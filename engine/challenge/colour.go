@@ -46,6 +46,13 @@ func (r *Response) isContradicted() bool {
 	return !r.isConfirmed() && (r.Strength >= clearStrength && r.Correlation < unrelated || r.Strength >= minStrength && r.Mistimed >= unmistakable)
 }
 
+// showsOrder reports whether the tint follows the colours better than shuffled frames do. That shows the frames' order
+// however much the hand shakes, even if it is too little to confirm the colours.
+func (r *Response) showsOrder() bool {
+	const beyondChance = 0.6 // correlation
+	return r.Correlation >= beyondChance
+}
+
 // tint is a colour without its brightness, on two orthogonal axes: red against green, and blue against both.
 type tint [2]float64
 

@@ -102,6 +102,7 @@ func (v *Verdict) judgeStep(o *Observation) {
 	v.note(SeveralPeople, companions > 1) // one sighting may be the detector's error
 	v.note(WrongMovement, !showsOnly(o.Step.Kind, o.Track))
 	v.note(FramesUnsorted, !isContinuous(o.Step.Kind, o.Track))
+	v.note(FramesUnsorted, o.Order.isScrambled() && !o.Response.showsOrder())
 	v.note(WrongColours, o.Response.isContradicted())
 }
 

@@ -194,6 +194,27 @@ func TestJudge(t *testing.T) {
 	}
 }
 
+func TestShuffledColoursFailInDaylight(t *testing.T) {
+	s := studio{t, enginetest.Shared(t)}
+	colours, _ := challenge.Next(rand.New(rand.NewPCG(1, 1)), true, make([]challenge.Observation, 2))
+	frames := s.perform(head.NewCustomer(s.head("obama.jpg"), head.Lightings()[5], 1), colours)
+	isReordered := func(o challenge.Observation) bool {
+		v, err := challenge.Judge(s.engine.Faces, []challenge.Observation{o}, nil, challenge.Thresholds{})
+		s.must(err)
+		return slices.Contains(v.Findings, challenge.FramesUnsorted)
+	}
+	if o := s.measure(colours, frames); isReordered(o) {
+		t.Errorf("frames in order count as reordered: %+v", o.Order)
+	}
+	o := s.measure(colours, edit(frames, func(i int, _ []byte) []byte { return frames[i*7%len(frames)].JPEG }))
+	if !isReordered(o) {
+		t.Errorf("shuffled frames pass: %+v, %+v", o.Order, o.Response)
+	}
+	if o.Response.Correlation = 0.9; isReordered(o) {
+		t.Error("a shaking picture counts as reordered although the face follows the colours")
+	}
+}
+
 func TestLongPathPassesWithoutColours(t *testing.T) {
 	s := studio{t, enginetest.Shared(t)}
 	customer := seat(s.head("obama.jpg"))

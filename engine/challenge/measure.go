@@ -22,6 +22,7 @@ type Observation struct {
 	// Repeated is true if the step repeats a camera picture. Opening identifies its first picture in other steps.
 	Repeated bool   `json:"repeated,omitempty"`
 	Opening  []byte `json:"opening,omitempty"`
+	Order    Order  `json:"order,omitzero"`
 
 	Portraits []Portrait    `json:"portraits,omitempty"`
 	Liveness  face.Liveness `json:"liveness,omitzero"`
@@ -51,6 +52,7 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 		o.TimesMS = append(o.TimesMS, f.At.Milliseconds())
 	}
 	o.Repeated, o.Opening = findRepeats(pictures)
+	o.Order = measureOrder(pictures)
 	t := tracker{faces: e.Faces, pictures: pictures, timesMS: o.TimesMS}
 	seen, err := t.track(ctx, searched)
 	if err != nil {
