@@ -1802,7 +1802,8 @@ type Complete struct {
 	Screened           *Screened              `protobuf:"bytes,13,opt,name=screened,proto3" json:"screened,omitempty"`                                               // none: no name was read
 	Pack               string                 `protobuf:"bytes,14,opt,name=pack,proto3" json:"pack,omitempty"`                                                       // name of the model pack that decided
 	Observed           *Observation           `protobuf:"bytes,87,opt,name=observed,proto3" json:"observed,omitempty"`
-	Assurance          string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // how the document was checked, for webhooks; empty: visually
+	Assurance          string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // how the document was checked, for webhooks; empty: visually, with a photo as presence
+	Presence           string                 `protobuf:"bytes,142,opt,name=presence,proto3" json:"presence,omitempty"`   // set together with assurance
 	CloningExcluded    bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	Alerts             []*ScreeningRecord     `protobuf:"bytes,40,rep,name=alerts,proto3" json:"alerts,omitempty"`                                         // for the person's screening history
 	Delisted           []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`                                     // of an approval: true matches that the screened lists no longer have
@@ -1951,6 +1952,13 @@ func (x *Complete) GetObserved() *Observation {
 func (x *Complete) GetAssurance() string {
 	if x != nil {
 		return x.Assurance
+	}
+	return ""
+}
+
+func (x *Complete) GetPresence() string {
+	if x != nil {
+		return x.Presence
 	}
 	return ""
 }
@@ -8068,6 +8076,7 @@ type Session struct {
 	Retakes           bool                   `protobuf:"varint,22,opt,name=retakes,proto3" json:"retakes,omitempty"`                             // a picture that cannot be judged decides nothing: another one is asked for
 	Branch            string                 `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                // of its creator at that time; set by the state
 	Assurance         string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"`                         // as in its last Complete
+	Presence          string                 `protobuf:"bytes,142,opt,name=presence,proto3" json:"presence,omitempty"`
 	CloningExcluded   bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	DiscardFrames     bool                   `protobuf:"varint,140,opt,name=discard_frames,json=discardFrames,proto3" json:"discard_frames,omitempty"` // as in its last Complete
 	DiscardSelfie     bool                   `protobuf:"varint,141,opt,name=discard_selfie,json=discardSelfie,proto3" json:"discard_selfie,omitempty"`
@@ -8326,6 +8335,13 @@ func (x *Session) GetBranch() string {
 func (x *Session) GetAssurance() string {
 	if x != nil {
 		return x.Assurance
+	}
+	return ""
+}
+
+func (x *Session) GetPresence() string {
+	if x != nil {
+		return x.Presence
 	}
 	return ""
 }
@@ -10859,6 +10875,7 @@ type Notice struct {
 	Cancelled       bool                   `protobuf:"varint,136,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
 	Case            string                 `protobuf:"bytes,11,opt,name=case,proto3" json:"case,omitempty"`            // of a session that people must decide, or have
 	Assurance       string                 `protobuf:"bytes,115,opt,name=assurance,proto3" json:"assurance,omitempty"` // of a decided session
+	Presence        string                 `protobuf:"bytes,142,opt,name=presence,proto3" json:"presence,omitempty"`
 	CloningExcluded bool                   `protobuf:"varint,116,opt,name=cloning_excluded,json=cloningExcluded,proto3" json:"cloning_excluded,omitempty"`
 	// Once it was given up.
 	GivenUpNs     int64  `protobuf:"varint,8,opt,name=given_up_ns,json=givenUpNs,proto3" json:"given_up_ns,omitempty"`
@@ -10971,6 +10988,13 @@ func (x *Notice) GetCase() string {
 func (x *Notice) GetAssurance() string {
 	if x != nil {
 		return x.Assurance
+	}
+	return ""
+}
+
+func (x *Notice) GetPresence() string {
+	if x != nil {
+		return x.Presence
 	}
 	return ""
 }
@@ -14437,7 +14461,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xec\x06\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x89\a\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -14455,7 +14479,8 @@ const file_command_proto_rawDesc = "" +
 	"\bscreened\x18\r \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\x12\x12\n" +
 	"\x04pack\x18\x0e \x01(\tR\x04pack\x12:\n" +
 	"\bobserved\x18W \x01(\v2\x1e.gatehouse.command.ObservationR\bobserved\x12\x1c\n" +
-	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
+	"\tassurance\x18s \x01(\tR\tassurance\x12\x1b\n" +
+	"\bpresence\x18\x8e\x01 \x01(\tR\bpresence\x12)\n" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12:\n" +
 	"\x06alerts\x18( \x03(\v2\".gatehouse.command.ScreeningRecordR\x06alerts\x127\n" +
 	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\x12'\n" +
@@ -14950,7 +14975,7 @@ const file_command_proto_rawDesc = "" +
 	"\task_staff\x18\x04 \x01(\bR\baskStaff\x12\x16\n" +
 	"\x06resume\x18\x05 \x01(\bR\x06resume\"(\n" +
 	"\fExtendTicket\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xc5\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xe2\n" +
 	"\n" +
 	"\aSession\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -14988,7 +15013,8 @@ const file_command_proto_rawDesc = "" +
 	"\x06ttl_ns\x18\x15 \x01(\x03R\x05ttlNs\x12\x18\n" +
 	"\aretakes\x18\x16 \x01(\bR\aretakes\x12\x16\n" +
 	"\x06branch\x18W \x01(\tR\x06branch\x12\x1c\n" +
-	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
+	"\tassurance\x18s \x01(\tR\tassurance\x12\x1b\n" +
+	"\bpresence\x18\x8e\x01 \x01(\tR\bpresence\x12)\n" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12&\n" +
 	"\x0ediscard_frames\x18\x8c\x01 \x01(\bR\rdiscardFrames\x12&\n" +
 	"\x0ediscard_selfie\x18\x8d\x01 \x01(\bR\rdiscardSelfie\x12\x18\n" +
@@ -15223,7 +15249,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06Secret\x12\x16\n" +
 	"\x06sealed\x18\x01 \x01(\fR\x06sealed\x12\x1d\n" +
 	"\n" +
-	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\x89\x03\n" +
+	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\"\xa6\x03\n" +
 	"\x06Notice\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
@@ -15235,7 +15261,8 @@ const file_command_proto_rawDesc = "" +
 	"\x04kind\x18\x87\x01 \x01(\tR\x04kind\x12\x1d\n" +
 	"\tcancelled\x18\x88\x01 \x01(\bR\tcancelled\x12\x12\n" +
 	"\x04case\x18\v \x01(\tR\x04case\x12\x1c\n" +
-	"\tassurance\x18s \x01(\tR\tassurance\x12)\n" +
+	"\tassurance\x18s \x01(\tR\tassurance\x12\x1b\n" +
+	"\bpresence\x18\x8e\x01 \x01(\tR\bpresence\x12)\n" +
 	"\x10cloning_excluded\x18t \x01(\bR\x0fcloningExcluded\x12\x1e\n" +
 	"\vgiven_up_ns\x18\b \x01(\x03R\tgivenUpNs\x12\x18\n" +
 	"\afailure\x18\t \x01(\tR\afailure\x12\x16\n" +

@@ -75,6 +75,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Complete.observed":            5,
 	"Complete.assurance":           5,
 	"Complete.cloning_excluded":    5,
+	"Complete.presence":            5,
+	"Session.presence":             5,
 	"Session.assurance":            5,
 	"Session.cloning_excluded":     5,
 	"Return.compute_ms":            5,

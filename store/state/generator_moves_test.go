@@ -160,7 +160,7 @@ func (g *generator) decideSession(s *command.Session) {
 	p.Identity, p.Screened, p.KeepNs = []byte("sealed"), g.screened(), oneOf(g, 0, day)
 	p.DiscardFrames, p.DiscardSelfie = g.oneIn(5), g.oneIn(5)
 	if g.oneIn(5) {
-		p.Assurance, p.CloningExcluded, p.CloneSuspected = "chip", g.oneIn(2), g.oneIn(4)
+		p.Assurance, p.Presence, p.CloningExcluded, p.CloneSuspected = "chip", "challenge", g.oneIn(2), g.oneIn(4)
 	}
 	switch {
 	case outcome == state.InReview:

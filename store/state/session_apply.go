@@ -371,7 +371,7 @@ func (a *applier) completeJob(p *command.Complete) error {
 	a.countResult(s, p)
 	s.Outcome, s.Reasons = p.Outcome, p.Reasons
 	s.DiscardFrames, s.DiscardSelfie = p.DiscardFrames, p.DiscardSelfie
-	s.Assurance, s.CloningExcluded = p.Assurance, p.CloningExcluded
+	s.Assurance, s.Presence, s.CloningExcluded = p.Assurance, p.Presence, p.CloningExcluded
 	s.CloneSuspected = s.CloneSuspected || p.CloneSuspected
 	if err := a.store(results, key(a.Tenant, s.Id), p.Result); err != nil {
 		return err

@@ -75,7 +75,7 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) 
 		n.Kind = s.Kind
 	}
 	if what == EventDecided {
-		n.Outcome, n.Assurance, n.CloningExcluded = s.State, s.Assurance, s.CloningExcluded
+		n.Outcome, n.Assurance, n.Presence, n.CloningExcluded = s.State, s.Assurance, s.Presence, s.CloningExcluded
 	}
 	if a.get(cases, key(s.Tenant, s.Id)) != nil {
 		n.Case = CaseID(s.Id)

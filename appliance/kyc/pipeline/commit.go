@@ -73,7 +73,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
 	cmd.DiscardFrames, cmd.DiscardSelfie = by.Settings.Discard.Frames, by.Settings.Discard.Selfie
 	if a := r.Assurance; a.Document != measurement.VisualCheck || a.Presence != ruleset.PresencePhoto {
-		cmd.Assurance, cmd.CloningExcluded = a.Document+" "+a.Presence, a.IsCloningExcluded()
+		cmd.Assurance, cmd.Presence, cmd.CloningExcluded = a.Document, a.Presence, a.IsCloningExcluded()
 	}
 	for _, reason := range r.Reasons {
 		d.Reasons = append(d.Reasons, records.Reason{Rule: reason.Rule, Signal: reason.Signal, Outcome: records.Outcome(reason.Outcome),

@@ -2,7 +2,6 @@ package webhook
 
 import (
 	"encoding/json"
-	"strings"
 	"time"
 
 	"gatehouse/store/command"
@@ -37,9 +36,9 @@ type assurance struct {
 	Presence        string `json:"presence,omitempty"`
 }
 
-// assuranceOf returns the assurance of a notice, which holds the document's and the presence joined by a space.
-func assuranceOf(n *command.Notice) (a assurance) {
-	if a.Document, a.Presence, _ = strings.Cut(n.Assurance, " "); a.Document == "chip" {
+func assuranceOf(n *command.Notice) assurance {
+	a := assurance{Document: n.Assurance, Presence: n.Presence}
+	if a.Document == "chip" {
 		a.CloningExcluded = &n.CloningExcluded
 	}
 	return a

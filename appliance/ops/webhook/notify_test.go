@@ -87,7 +87,8 @@ func TestBodyHasTheChipsAssurance(t *testing.T) {
 	run(t, n)
 	w.submitted("ses_1")
 	w.do(command.Type_COMPLETE, audit.DecisionMake, &command.Complete{Session: "ses_1", Attempt: 1, Outcome: state.Rejected,
-		Result: &command.Result{Session: "ses_1", Summary: []byte("sealed"), Detail: []byte("sealed")}, Assurance: "chip challenge", CloningExcluded: true})
+		Result:    &command.Result{Session: "ses_1", Summary: []byte("sealed"), Detail: []byte("sealed")},
+		Assurance: "chip", Presence: "challenge", CloningExcluded: true})
 	w.settled(h)
 	if all := r.all(); len(all) != 1 ||
 		!strings.HasSuffix(string(all[0].body), `"assurance":{"document":"chip","cloning_excluded":true,"presence":"challenge"}}}`) {
