@@ -167,7 +167,7 @@ fuzz: assets
 eval: gatehouse
 	go run ./cmd/eval decisions --doc docs/decisions.md $(EARLIER:%=--release %)
 	go run ./cmd/eval chips --doc docs/chip.md
-	go run ./cmd/eval challenge --doc docs/challenge.md
+	go run ./cmd/eval challenge --seed 2 --doc docs/challenge.md
 	go run ./cmd/eval accuracy --doc docs/accuracy.md
 	go run ./cmd/eval barcodes --doc docs/barcodes.md
 
