@@ -194,7 +194,7 @@ func TestOtherTenant(t *testing.T) {
 	stranger.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["platform_admin"]}`)).Refused(t, "forbidden")
 }
 
-// A sealed node serves only liveness, seal status, unseal and the support routes.
+// A sealed node serves only liveness, seal status, unseal, its certificate's pins and the support routes.
 func TestSealed(t *testing.T) {
 	n := shared.Node(t)
 	all := n.Home.NewKey(t, access.Roles()...)
@@ -205,7 +205,7 @@ func TestSealed(t *testing.T) {
 		}
 		path, body, headers := appliancetest.Example(t, r, appliancetest.UnknownIDs())
 		a := all.Do(t, r.Method, path, body, headers...)
-		if open := r.Operation == "livez" || r.Operation == "getSealStatus" || r.Operation == "getSupport"; open != (a.Status == 200) ||
+		if open := slices.Contains([]string{"livez", "getSealStatus", "getSupport", "getCapturePins"}, r.Operation); open != (a.Status == 200) ||
 			!open && a.Problem(t) != "sealed" {
 			t.Errorf("%s: %d %.300s", r.Operation, a.Status, a.Body)
 		}

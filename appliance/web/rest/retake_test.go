@@ -276,7 +276,7 @@ func TestReleasedAnswers(t *testing.T) {
 
 func TestUnknownVersion(t *testing.T) {
 	_, op := operator(t)
-	for _, v := range []string{"3", "1", "", "2.0", "two"} {
+	for _, v := range []string{"4", "1", "", "2.0", "two"} {
 		r := op.Request(t, "GET", "/v1/sessions", nil)
 		r.Header.Set("Gatehouse-Version", v)
 		a, err := op.Send(r)
