@@ -16,7 +16,7 @@ type full struct{}
 
 func (full) Name() string { return "cuda:0" }
 
-func (full) Load(string, []byte, string, []string) (onnx.LoadedModel, error) { return full{}, nil }
+func (full) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) { return full{}, nil }
 
 func (full) Run([]int64, []float32) ([]onnx.Output, error) { return nil, errors.New("out of memory") }
 

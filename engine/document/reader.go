@@ -27,7 +27,7 @@ type Reader struct {
 
 // New returns a Reader for the text models of a pack. Models are loaded on first use.
 func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
-	load := func(task pack.Task) (*onnx.Network, error) {
+	load := func(task pack.Task, gpuSizes ...onnx.Size) (*onnx.Network, error) {
 		m, err := p.FindOne(task)
 		if err != nil {
 			return nil, err
@@ -36,9 +36,9 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Reader, error) {
 			return nil, fmt.Errorf("%s: %w: a %s model must take NCHW input of any width with batch size 1 or dynamic, and have one output",
 				m.File.Name, ErrUnsuitable, task)
 		}
-		return rt.NewNetwork(p, m), nil
+		return rt.NewNetwork(p, m, gpuSizes...), nil
 	}
-	detector, err := load(pack.TextDetect)
+	detector, err := load(pack.TextDetect, detectorGPUSizes()...)
 	if err != nil {
 		return nil, err
 	}

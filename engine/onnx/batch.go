@@ -2,6 +2,7 @@ package onnx
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -13,9 +14,12 @@ import (
 // next batch; it never waits for a batch to fill.
 type batchQueue struct {
 	gpu      *gpu
+	session  *Session
 	workers  *workerPool
-	load     func() (LoadedModel, error)
-	maxBatch func() int64 // pictures per batch
+	networks []*gpuNetwork // one for each shape
+
+	placed bool   // place has decided; guarded by gpu.loading
+	model  []byte // the file that place chose; nil: the model stays on the CPU
 
 	runs   atomic.Int64
 	agreed atomic.Int64 // the GPU's failure count + 1 when it last agreed with the CPU
@@ -25,9 +29,8 @@ type batchQueue struct {
 	serving bool
 	batches uint64
 
-	loaded LoadedModel // the fields from here on belong to the serve goroutine
-	inputs []float32   // input buffer of the current batch
-	pool   sync.Pool   // pool of *[]float32, for outputs
+	inputs []float32 // input buffer of the current batch; it belongs to the serve goroutine
+	pool   sync.Pool // pool of *[]float32, for outputs
 }
 
 // inferenceRequest is one caller's request to run a model.
@@ -89,25 +92,28 @@ func (l *batchQueue) serve() {
 		if batch == nil {
 			return
 		}
-		begun := time.Now()
-		out, err := l.runBatch(shape)
-		took := time.Since(begun)
-		l.gpu.busy.Add(int64(took))
-		if err == nil {
-			l.gpu.batches.Add(1)
-			l.gpu.pictures.Add(shape[0])
-			l.gpu.recordSuccess()
-		}
-		at := int64(0)
+		err := l.runBatch(batch, shape)
 		for _, a := range batch {
-			l.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(max(1, shape[0])))
-			if a.err = err; err == nil {
-				a.out, a.err = l.copyOutputs(out, at, a.shape[0], shape[0])
-			}
-			at += a.shape[0]
+			a.err = err
 			close(a.done)
 		}
 	}
+}
+
+// networksFor returns the smallest and the largest ready network that hold a batch, or nil if there is none.
+func (l *batchQueue) networksFor(shape Shape) (smallest, largest *gpuNetwork) {
+	for _, n := range l.networks {
+		if !n.shape.holds(shape) || !n.isReady() {
+			continue
+		}
+		if smallest == nil || n.rank < smallest.rank {
+			smallest = n
+		}
+		if largest == nil || n.rank > largest.rank {
+			largest = n
+		}
+	}
+	return smallest, largest
 }
 
 // nextBatch dequeues up to a batch of requests with the same shape as the first. It copies their inputs, so
@@ -124,8 +130,9 @@ func (l *batchQueue) nextBatch() (batch []*inferenceRequest, shape []int64) {
 	first := order[0]
 	shape = slices.Clone(first.shape)
 	batch, l.inputs = []*inferenceRequest{first}, append(l.inputs[:0], first.data...)
+	_, largest := l.networksFor(shape)
 	for _, a := range order[1:] {
-		if a.Background != first.Background || shape[0]+a.shape[0] > l.maxBatch() || !slices.Equal(a.shape[1:], shape[1:]) {
+		if largest == nil || a.Background != first.Background || shape[0]+a.shape[0] > largest.shape[0] || !slices.Equal(a.shape[1:], shape[1:]) {
 			continue
 		}
 		shape[0] += a.shape[0]
@@ -136,24 +143,60 @@ func (l *batchQueue) nextBatch() (batch []*inferenceRequest, shape []int64) {
 	return batch, shape
 }
 
-func (l *batchQueue) runBatch(shape []int64) (out []Output, err error) {
-	if l.loaded == nil {
-		if l.loaded, err = l.load(); err != nil {
-			l.loaded = nil
-			return nil, err
+// runBatch pads a batch with blank pictures to the next fixed shape, runs it, and gives each request its outputs.
+func (l *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
+	n, _ := l.networksFor(shape)
+	if n == nil {
+		return errNotLoaded
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.loaded == nil {
+		return errNotLoaded
+	}
+	l.inputs = append(l.inputs, make([]float32, n.shape.Values()-shape.Values())...)
+	begun := time.Now()
+	out, err := n.loaded.Run(n.shape, l.inputs)
+	took := time.Since(begun)
+	l.gpu.busy.Add(int64(took))
+	for _, a := range batch {
+		l.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(shape[0]))
+	}
+	if errors.Is(err, ErrMemoryLimit) { // It gets more when it is loaded again.
+		n.loadedAt.Store(0)
+		n.arena.Store(2 * n.arena.Load())
+	}
+	if err == nil {
+		err = checkBatch(out, n.shape[0])
+	}
+	if err != nil {
+		return err
+	}
+	l.gpu.batches.Add(1)
+	l.gpu.pictures.Add(shape[0])
+	l.gpu.recordSuccess()
+	at := int64(0)
+	for _, a := range batch {
+		a.out = l.copyOutputs(out, at, a.shape[0], n.shape[0])
+		at += a.shape[0]
+	}
+	return nil
+}
+
+// checkBatch returns an error unless every output has one part for each picture.
+func checkBatch(out []Output, pictures int64) error {
+	for _, o := range out {
+		if len(o.Shape) == 0 || o.Shape[0] != pictures {
+			return fmt.Errorf("%w: a batch of %d pictures produced an output of shape %v", ErrModel, pictures, o.Shape)
 		}
 	}
-	return l.loaded.Run(shape, l.inputs)
+	return nil
 }
 
 // copyOutputs copies one request's part of a batch's outputs, so that the GPU can start the next batch.
-func (l *batchQueue) copyOutputs(all []Output, at, count, of int64) ([]Output, error) {
+func (l *batchQueue) copyOutputs(all []Output, at, count, of int64) []Output {
 	mine := make([]Output, 0, len(all))
 	for _, o := range all {
-		if len(o.Shape) == 0 || o.Shape[0] != of || of == 0 {
-			l.releaseOutputs(mine)
-			return nil, fmt.Errorf("%w: a batch of %d pictures produced an output of shape %v", ErrModel, of, o.Shape)
-		}
 		one := int64(len(o.Data)) / of
 		buf, _ := l.pool.Get().(*[]float32)
 		if buf == nil {
@@ -164,44 +207,11 @@ func (l *batchQueue) copyOutputs(all []Output, at, count, of int64) ([]Output, e
 		shape[0] = count
 		mine = append(mine, Output{shape, *buf})
 	}
-	return mine, nil
+	return mine
 }
 
 func (l *batchQueue) releaseOutputs(out []Output) {
 	for _, o := range out {
 		l.pool.Put(&o.Data)
 	}
-}
-
-// warm loads the model now.
-func (l *batchQueue) warm() error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.serving || l.loaded != nil {
-		return nil
-	}
-	loaded, err := l.load()
-	if err == nil {
-		l.loaded = loaded
-	}
-	return err
-}
-
-// close waits for the last batch and unloads the model.
-func (l *batchQueue) close() error {
-	for {
-		l.mu.Lock()
-		if !l.serving {
-			break
-		}
-		l.mu.Unlock()
-		time.Sleep(time.Millisecond) // a batch whose callers have cancelled is still running
-	}
-	defer l.mu.Unlock()
-	if l.loaded == nil || l.gpu.isLost() { // CUDA would not respond
-		return nil
-	}
-	err := l.loaded.Close()
-	l.loaded = nil
-	return err
 }

@@ -22,30 +22,41 @@ func ParseCUDA(name string) (CUDA, bool) {
 }
 
 // Load implements Device.
-func (c CUDA) Load(name string, model []byte, input string, outputs []string) (LoadedModel, error) {
+func (c CUDA) Load(n NetworkSpec) (LoadedModel, error) {
 	o, err := ort.NewSessionOptions()
 	if err != nil {
 		return nil, err
 	}
 	defer o.Destroy()
+	// Without thread counts, each network starts a pool of threads and pins them to cores, which the service's
+	// sandbox forbids. A memory pattern would allocate the intermediate tensors a second time.
+	if err := errors.Join(o.SetIntraOpNumThreads(1), o.SetInterOpNumThreads(1), o.SetMemPattern(false)); err != nil {
+		return nil, err
+	}
 	p, err := ort.NewCUDAProviderOptions()
 	if err != nil {
 		return nil, explainGPUError(err)
 	}
 	defer p.Destroy()
-	// Input shapes vary, and an exhaustive kernel search for each new one takes seconds.
-	err = p.Update(map[string]string{"device_id": strconv.Itoa(int(c)), "cudnn_conv_algo_search": "HEURISTIC", "arena_extend_strategy": "kSameAsRequested"})
+	err = p.Update(map[string]string{
+		"device_id":                    strconv.Itoa(int(c)),
+		"gpu_mem_limit":                strconv.FormatInt(n.MemoryLimit, 10),
+		"arena_extend_strategy":        "kSameAsRequested",
+		"cudnn_conv_algo_search":       "HEURISTIC", // an exhaustive search takes seconds for each network
+		"cudnn_conv_use_max_workspace": "0",
+		"use_tf32":                     "0", // from Ampere on, the default rounds factors to 10 bits
+	})
 	if err == nil {
 		err = o.AppendExecutionProviderCUDA(p)
 	}
 	if err != nil {
 		return nil, explainGPUError(err)
 	}
-	s, err := ort.NewDynamicAdvancedSessionWithONNXData(model, []string{input}, outputs, o)
+	s, err := ort.NewDynamicAdvancedSessionWithONNXData(n.Model, []string{n.Input}, n.Outputs, o)
 	if err != nil {
 		return nil, explainGPUError(err)
 	}
-	return &cudaModel{s, make([]ort.Value, len(outputs))}, nil
+	return &cudaModel{s, make([]ort.Value, len(n.Outputs))}, nil
 }
 
 // explainGPUError wraps the loader's error with advice on how to fix it.
@@ -64,7 +75,7 @@ func explainGPUError(err error) error {
 	if _, loader, ok := strings.Cut(why, " with error: "); ok {
 		err = errors.New(loader)
 	}
-	return fmt.Errorf("the GPU cannot be used: %w; %s", wrapSticky(err), next)
+	return fmt.Errorf("the GPU cannot be used: %w; %s", classifyCUDAError(err), next)
 }
 
 // cudaModel is a model loaded on a GPU.
@@ -81,7 +92,7 @@ func (l *cudaModel) Run(shape []int64, data []float32) ([]Output, error) {
 	}
 	defer in.Destroy()
 	if err := l.s.Run([]ort.Value{in}, l.out); err != nil {
-		return nil, wrapSticky(err)
+		return nil, classifyCUDAError(err)
 	}
 	all := make([]Output, len(l.out))
 	for i, v := range l.out {
@@ -108,16 +119,34 @@ func (l *cudaModel) Close() error {
 	return l.s.Destroy()
 }
 
-// stickyErrors are the texts of the errors after which CUDA fails every call in this process (CUDA Runtime
-// API, error handling: "must be terminated and relaunched").
-var stickyErrors = []string{"illegal memory access", "unspecified launch failure", "misaligned address", "illegal instruction", "invalid address space",
-	"invalid program counter", "hardware stack error", "device-side assert", "launch timed out", "uncorrectable ECC", "device is lost", "fallen off the bus"}
+// stickyErrors are the errors after which CUDA fails every call in this process (driver_types.h: "must be
+// terminated and relaunched"). The provider reports a failed call by number, and a failed kernel by name.
+var stickyErrors = map[int]string{
+	214: "cudaErrorECCUncorrectable",
+	226: "cudaErrorContained",
+	700: "cudaErrorIllegalAddress",
+	702: "cudaErrorLaunchTimeout",
+	710: "cudaErrorAssert",
+	714: "cudaErrorHardwareStackError",
+	715: "cudaErrorIllegalInstruction",
+	716: "cudaErrorMisalignedAddress",
+	717: "cudaErrorInvalidAddressSpace",
+	718: "cudaErrorInvalidPc",
+	719: "cudaErrorLaunchFailure",
+	721: "cudaErrorTensorMemoryLeak",
+	911: "cudaErrorExternalDevice",
+}
 
-func wrapSticky(err error) error {
-	for _, name := range stickyErrors {
-		if strings.Contains(err.Error(), name) {
-			return errors.Join(ErrLost, err)
+// classifyCUDAError adds ErrLost or ErrMemoryLimit to an error of the provider, where one applies.
+func classifyCUDAError(err error) error {
+	text := err.Error()
+	for number, name := range stickyErrors {
+		if strings.Contains(text, fmt.Sprintf("CUDA failure %d:", number)) || strings.Contains(text, name+":") {
+			return fmt.Errorf("%w: %w", ErrLost, err)
 		}
+	}
+	if strings.Contains(text, "is smaller than requested bytes") { // the arena's words for gpu_mem_limit
+		return fmt.Errorf("%w: %w", ErrMemoryLimit, err)
 	}
 	return err
 }

@@ -3,6 +3,8 @@ package onnx
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,17 +24,30 @@ const (
 // access.
 var ErrLost = errors.New("the device is lost to this process")
 
+// ErrMemoryLimit means that a network needs more than its NetworkSpec.MemoryLimit.
+var ErrMemoryLimit = errors.New("the network has reached its memory limit")
+
+// NetworkSpec describes a model to load on a Device.
+type NetworkSpec struct {
+	Name        string
+	Model       []byte
+	Input       string
+	Outputs     []string
+	Shape       Shape // of every input that it will get
+	MemoryLimit int64 // in bytes, for its weights and intermediate tensors
+}
+
 // Device is an accelerator (a GPU) that runs models.
 type Device interface {
 	Name() string
-	// Load loads a model whose first dimension is the batch.
-	Load(name string, model []byte, input string, outputs []string) (LoadedModel, error)
+	// Load loads a model for one shape. Errors: ErrLost, ErrMemoryLimit.
+	Load(NetworkSpec) (LoadedModel, error)
 }
 
 // LoadedModel is a model loaded on a Device.
 type LoadedModel interface {
-	// Run runs one batch. Its outputs are valid until the next call. It is never called concurrently. Error:
-	// ErrLost.
+	// Run runs one batch. Its outputs are valid until the next call. It is never called concurrently. Errors:
+	// ErrLost, ErrMemoryLimit.
 	Run(shape []int64, data []float32) ([]Output, error)
 	Close() error
 }
@@ -41,20 +56,26 @@ type LoadedModel interface {
 type gpu struct {
 	Device
 	onLost func(device string, cause error)
+	limit  int64 // bytes of its memory that this process may use
+
+	loading  sync.Mutex  // held while networks are placed, loaded or unloaded
+	outdated atomic.Bool // arrange may have work to do
 
 	waiting, batches, pictures, failures, busy atomic.Int64
 
 	mu             sync.Mutex
+	queues         []*batchQueue
 	suspendedUntil time.Time
 	problem        string
 	lost           bool // lost to this process
+	removed        bool // by SetDevices
 }
 
-// isAvailable reports whether the GPU is neither lost nor suspended.
+// isAvailable reports whether the GPU is not lost, removed or suspended.
 func (c *gpu) isAvailable() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.lost && !time.Now().Before(c.suspendedUntil)
+	return !c.lost && !c.removed && !time.Now().Before(c.suspendedUntil)
 }
 
 func (c *gpu) isLost() bool {
@@ -70,11 +91,13 @@ func (c *gpu) suspend(until time.Time, problem string) {
 	c.suspendedUntil, c.problem = until, problem
 }
 
-// recordFailure suspends the GPU after it failed at work that the CPU could do.
+// recordFailure suspends the GPU after it failed at work that the CPU could do, and frees its memory.
 func (c *gpu) recordFailure(err error) {
-	c.failures.Add(1)
 	c.suspend(time.Now().Add(gpuCooldown), err.Error())
+	c.failures.Add(1)
 	if !errors.Is(err, ErrLost) {
+		c.outdated.Store(true)
+		go c.arrange() // An error can only repeat that the GPU has failed.
 		return
 	}
 	c.mu.Lock()
@@ -105,23 +128,43 @@ type DeviceStatus struct {
 	Problem           string    // the last failure; empty once it works again
 	SuspendedUntil    time.Time // end of the suspension
 	Health            *Health   // nil: unknown
+	Networks          int       // ready to run
+	MemoryLimit       int64     // bytes that the process may use
+	MemoryReserved    int64     // the part of MemoryLimit that is given to the ready networks and CUDA itself
+}
+
+// healthOf returns a device's health, or nil if it is unknown.
+func healthOf(d Device) *Health {
+	if d, ok := d.(interface{ Health() (Health, bool) }); ok {
+		if h, ok := d.Health(); ok {
+			return &h
+		}
+	}
+	return nil
+}
+
+// checkHealth returns the GPU's health, and suspends it if it has reached its thermal limit.
+func (c *gpu) checkHealth() *Health {
+	h := healthOf(c.Device)
+	if h != nil && h.ThrottleDegrees > 0 && h.Degrees >= h.ThrottleDegrees {
+		c.suspend(time.Now().Add(gpuCooldown), fmt.Sprintf("temperature is %d °C, and the GPU throttles at %d", h.Degrees, h.ThrottleDegrees))
+	}
+	return h
 }
 
 // Devices returns the status of all GPUs. It also suspends any that has reached its thermal limit.
 func (r *Runtime) Devices() (all []DeviceStatus) {
-	for _, c := range r.gpus {
-		var health *Health
-		if d, ok := c.Device.(interface{ Health() (Health, bool) }); ok {
-			if h, ok := d.Health(); ok {
-				health = &h
+	for _, c := range r.gpus() {
+		health := c.checkHealth()
+		ready, reserved := 0, int64(contextMemory)
+		for _, n := range c.networks() {
+			if n.isReady() {
+				ready, reserved = ready+1, reserved+n.arena.Load()+handleMemory
 			}
-		}
-		if health != nil && health.ThrottleDegrees > 0 && health.Degrees >= health.ThrottleDegrees {
-			c.suspend(time.Now().Add(gpuCooldown), fmt.Sprintf("temperature is %d °C, and the GPU throttles at %d", health.Degrees, health.ThrottleDegrees))
 		}
 		c.mu.Lock()
 		all = append(all, DeviceStatus{c.Name(), c.waiting.Load(), c.batches.Load(), c.pictures.Load(), c.failures.Load(),
-			time.Duration(c.busy.Load()), c.problem, c.suspendedUntil, health})
+			time.Duration(c.busy.Load()), c.problem, c.suspendedUntil, health, ready, c.limit, reserved})
 		c.mu.Unlock()
 	}
 	return all
@@ -130,7 +173,7 @@ func (r *Runtime) Devices() (all []DeviceStatus) {
 // AvailableWorkers returns how many workers are usable now. It is less than Workers while a GPU is suspended.
 func (r *Runtime) AvailableWorkers() int {
 	n := r.workers.count
-	for _, c := range r.gpus {
+	for _, c := range r.gpus() {
 		if c.isAvailable() {
 			n += workersPerGPU
 		}
@@ -138,15 +181,88 @@ func (r *Runtime) AvailableWorkers() int {
 	return n
 }
 
-// pickGPU returns the least loaded GPU, or nil if the next inference should run on the CPU.
-func (r *Runtime) pickGPU() (least *gpu) {
-	for _, c := range r.gpus {
-		if c.isAvailable() && (least == nil || c.waiting.Load() < least.waiting.Load()) {
-			least = c
+// pickQueue returns the queue of the least loaded GPU that is ready for an input, or nil if the inference should run
+// on the CPU.
+func (s *Session) pickQueue(shape Shape) (least *batchQueue) {
+	if len(s.gpuShapes) == 0 {
+		return nil
+	}
+	for _, c := range s.rt.gpus() {
+		l := s.queueOn(c)
+		c.refresh()
+		if n, _ := l.networksFor(shape); n != nil && c.isAvailable() && (least == nil || c.waiting.Load() < least.gpu.waiting.Load()) {
+			least = l
 		}
 	}
-	if least != nil && r.both && least.waiting.Load() >= maxBatchSize && r.workers.idleCount() > 0 {
+	if least != nil && s.rt.both.Load() && least.gpu.waiting.Load() >= maxBatchSize && s.rt.workers.idleCount() > 0 {
 		return nil
 	}
 	return least
+}
+
+// gpus returns the GPUs in use. The caller must not change the slice.
+func (r *Runtime) gpus() []*gpu {
+	if all := r.devices.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+func (r *Runtime) newGPU(d Device) *gpu {
+	c := &gpu{Device: d, onLost: r.onLost}
+	c.limit = memoryLimit(c.checkHealth())
+	return c
+}
+
+// SetDevices replaces Config.Devices and Config.Both while inferences run. Devices are matched by name. A new one
+// takes work once the open networks are warm on it; if it cannot load them, nothing changes. A removed one finishes
+// its running batches and is freed.
+func (r *Runtime) SetDevices(devices []Device, both bool) error {
+	r.changing.Lock()
+	defer r.changing.Unlock()
+	old := r.gpus()
+	var next []*gpu
+	for _, d := range devices {
+		if i := slices.IndexFunc(old, func(c *gpu) bool { return c.Name() == d.Name() }); i >= 0 {
+			next = append(next, old[i])
+			continue
+		}
+		c := r.newGPU(d)
+		next = append(next, c)
+		if err := r.warmAllOn(c); err != nil {
+			return errors.Join(err, removeGPUs(next, old))
+		}
+	}
+	r.devices.Store(&next)
+	r.both.Store(both)
+	return removeGPUs(old, next)
+}
+
+// warmAllOn loads the open networks on a GPU.
+func (r *Runtime) warmAllOn(c *gpu) error {
+	r.mu.Lock()
+	sessions := slices.Collect(maps.Values(r.shared))
+	r.mu.Unlock()
+	for _, s := range sessions {
+		s.mu.RLock()
+		err := s.warmOn(c)
+		s.mu.RUnlock()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeGPUs frees the GPUs that are not in keep.
+func removeGPUs(all, keep []*gpu) (err error) {
+	for _, c := range all {
+		if !slices.Contains(keep, c) {
+			c.mu.Lock()
+			c.removed = true
+			c.mu.Unlock()
+			err = errors.Join(err, c.arrange())
+		}
+	}
+	return err
 }

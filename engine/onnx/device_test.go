@@ -34,11 +34,11 @@ type standIn struct {
 
 func (d *standIn) Name() string { return "gpu:0" }
 
-func (d *standIn) Load(name string, model []byte, input string, outputs []string) (onnx.LoadedModel, error) {
+func (d *standIn) Load(n onnx.NetworkSpec) (onnx.LoadedModel, error) {
 	if d.loading != nil {
 		return nil, d.loading
 	}
-	return &onStandIn{d, d.rt.NewSession(name, model, input, outputs)}, nil
+	return &onStandIn{d, d.rt.NewSession(n.Name, n.Model, n.Input, n.Outputs)}, nil
 }
 
 type onStandIn struct {

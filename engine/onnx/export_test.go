@@ -8,7 +8,7 @@ import (
 
 // Rest sets until when a device is not used.
 func (r *Runtime) Rest(device string, until time.Time) {
-	for _, c := range r.gpus {
+	for _, c := range r.gpus() {
 		if c.Name() == device {
 			c.mu.Lock()
 			c.suspendedUntil = until

@@ -19,10 +19,11 @@ type Network struct {
 }
 
 // NewNetwork prepares a model of a pack. Networks of the same model file share one session, so a second pack
-// needs memory only for the models in which it differs.
-func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model) *Network {
+// needs memory only for the models in which it differs. For a model that accepts any size, gpuSizes lists the
+// sizes that may run on a GPU.
+func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model, gpuSizes ...Size) *Network {
 	colours := map[pack.Colour]picture.Colour{pack.RGB: picture.RGB, pack.BGR: picture.BGR, pack.Grey: picture.Grey}
-	session, release := r.acquireSession(p, m)
+	session, release := r.acquireSession(p, m, gpuShapes(m.Input, gpuSizes))
 	return &Network{
 		Session: session,
 		close:   sync.OnceValue(release),
@@ -39,9 +40,9 @@ func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model) *Network {
 // Close frees the model, unless another network shares it.
 func (n *Network) Close() error { return n.close() }
 
-// Unshared returns a runtime with the same workers and devices, whose networks share no session with r's.
+// Unshared returns a runtime with the same workers and no devices, whose networks share no session with r's.
 func (r *Runtime) Unshared() *Runtime {
-	return &Runtime{workers: r.workers, gpus: r.gpus, both: r.both, shared: map[string]*sharedSession{}}
+	return &Runtime{workers: r.workers, shared: map[string]*sharedSession{}}
 }
 
 // sharedSession is a session with the number of networks that use it.
@@ -51,14 +52,13 @@ type sharedSession struct {
 }
 
 // acquireSession returns the session of a model, and a function that closes it once its last user is done.
-func (r *Runtime) acquireSession(p *pack.Pack, m *pack.Model) (_ *Session, release func() error) {
-	key := fmt.Sprintf("%s %q %q %q %d", m.SHA256, m.Name, m.Input.Name, m.Outputs, m.Input.Batch)
+func (r *Runtime) acquireSession(p *pack.Pack, m *pack.Model, shapes []Shape) (_ *Session, release func() error) {
+	key := fmt.Sprintf("%s %q %q %q %d %v", m.SHA256, m.Name, m.Input.Name, m.Outputs, m.Input.Batch, shapes)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.shared[key]
 	if s == nil {
-		s = &sharedSession{Session: r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs)}
-		s.single = m.Input.Batch == 1
+		s = &sharedSession{Session: r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, shapes...)}
 		r.shared[key] = s
 	}
 	s.users++
@@ -94,9 +94,5 @@ func (n *Network) Feed(ctx context.Context, t picture.Target, count int, fill fu
 	for i := range count {
 		fill(i, data[i*size:][:size])
 	}
-	shape := []int64{int64(count), int64(c), int64(t.Height), int64(t.Width)}
-	if t.Interleaved {
-		shape = []int64{int64(count), int64(t.Height), int64(t.Width), int64(c)}
-	}
-	return n.Run(ctx, shape, data, use)
+	return n.Run(ctx, inputShape(count, c, Size{t.Width, t.Height}, t.Interleaved), data, use)
 }

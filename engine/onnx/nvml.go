@@ -32,7 +32,10 @@ static int nvml_open(nvml *n, const char *name) {
 
 static int nvml_read(nvml *n, unsigned int index, unsigned int *degrees, unsigned int *most, memory *m, use *u) {
 	void *gpu;
-	if (n->handle(index, &gpu) || n->temperature(gpu, 0, degrees) || n->memory(gpu, m) || n->use(gpu, u)) return 0;
+	if (n->handle(index, &gpu) || n->memory(gpu, m)) return 0;
+	// Virtual and partitioned GPUs report their memory alone.
+	if (n->temperature(gpu, 0, degrees)) *degrees = 0;
+	if (n->use(gpu, u)) u->gpu = 0;
 	if (n->threshold(gpu, 1, most)) *most = 0; // at which it slows down; some GPUs do not say
 	return 1;
 }

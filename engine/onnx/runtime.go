@@ -12,6 +12,7 @@ import (
 	"os"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	ort "github.com/yalue/onnxruntime_go"
@@ -38,8 +39,11 @@ type Config struct {
 // Runtime schedules inferences on CPU cores and GPUs. It is safe for concurrent use.
 type Runtime struct {
 	workers *workerPool
-	gpus    []*gpu
-	both    bool
+	onLost  func(device string, cause error)
+
+	changing sync.Mutex // held by SetDevices
+	devices  atomic.Pointer[[]*gpu]
+	both     atomic.Bool
 
 	mu     sync.Mutex
 	shared map[string]*sharedSession
@@ -57,14 +61,17 @@ func Open(c Config) (*Runtime, error) {
 	if count <= 0 {
 		count = runtime.GOMAXPROCS(0)
 	}
-	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, both: c.Both, shared: map[string]*sharedSession{}}
+	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
+	var gpus []*gpu
 	for _, d := range c.Devices {
-		one := &gpu{Device: d, onLost: c.Lost}
+		one := r.newGPU(d)
 		if until, ok := c.SuspendedUntil[d.Name()]; ok {
 			one.suspend(until, "the GPU failed in the previous process")
 		}
-		r.gpus = append(r.gpus, one)
+		gpus = append(gpus, one)
 	}
+	r.devices.Store(&gpus)
+	r.both.Store(c.Both)
 	process.Lock()
 	defer process.Unlock()
 	if process.loaded {
@@ -99,7 +106,7 @@ func Open(c Config) (*Runtime, error) {
 func (r *Runtime) Version() string { return ort.GetVersion() }
 
 // Workers returns the concurrency that keeps the CPU and all devices busy.
-func (r *Runtime) Workers() int { return r.workers.count + len(r.gpus)*workersPerGPU }
+func (r *Runtime) Workers() int { return r.workers.count + len(r.gpus())*workersPerGPU }
 
 // IdleWorkers returns the number of cores that are currently unused.
 func (r *Runtime) IdleWorkers() int { return r.workers.idleCount() }

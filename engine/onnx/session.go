@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,8 +26,9 @@ type Session struct {
 	err    error
 	closed bool
 
-	queues []*batchQueue // one per GPU
-	single bool          // the model's batch size is 1
+	gpuShapes []Shape // none: the model runs only on the CPU
+	queuesMu  sync.Mutex
+	queues    []*batchQueue // one per GPU
 
 	shapes  shapeCache
 	buffers sync.Pool // pool of *[]float32, for outputs of known shape
@@ -36,39 +36,49 @@ type Session struct {
 	runs, nanos atomic.Int64
 }
 
-// NewSession returns a session for an ONNX model, whose bytes must stay in memory.
-func (r *Runtime) NewSession(name string, model []byte, input string, outputs []string) *Session {
-	s := &Session{rt: r, name: name, model: model, input: input, outputs: outputs}
-	for _, c := range r.gpus {
-		s.queues = append(s.queues,
-			&batchQueue{gpu: c, workers: r.workers, load: func() (LoadedModel, error) { return c.Load(name, model, input, outputs) }, maxBatch: s.maxBatch})
-	}
-	return s
+// NewSession returns a session for an ONNX model, whose bytes must stay in memory. Only inputs that fit into one of
+// gpuShapes may run on a GPU.
+func (r *Runtime) NewSession(name string, model []byte, input string, outputs []string, gpuShapes ...Shape) *Session {
+	return &Session{rt: r, name: name, model: model, input: input, outputs: outputs, gpuShapes: gpuShapes}
 }
 
-func (s *Session) maxBatch() int64 {
-	if s.single {
-		return 1
-	}
-	return maxBatchSize
-}
-
-// Warm initialises the session now, on every device.
+// Warm initialises the session now, on the CPU and in each of its shapes on every GPU. A GPU that cannot load the
+// model is an error. One that loads it and then fails to run it is suspended, as at any later time.
 func (s *Session) Warm() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	if err := s.ensureLoaded(); err != nil {
 		return err
 	}
-	for _, l := range s.queues {
-		if !l.gpu.isAvailable() {
-			continue
-		}
-		if err := l.warm(); err != nil {
-			return fmt.Errorf("%s on %s: %w", s.name, l.gpu.Name(), err)
+	for _, c := range s.rt.gpus() {
+		if err := s.warmOn(c); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// warmOn loads the model on a GPU. The caller holds s.mu.
+func (s *Session) warmOn(c *gpu) error {
+	if s.closed || len(s.gpuShapes) == 0 {
+		return nil
+	}
+	s.queueOn(c)
+	return c.arrange()
+}
+
+// GPUShapes returns the shapes in which the model is ready to run on a device.
+func (s *Session) GPUShapes(device string) (ready []Shape) {
+	s.queuesMu.Lock()
+	defer s.queuesMu.Unlock()
+	for _, l := range s.queues {
+		for _, n := range l.networks {
+			if l.gpu.Name() == device && n.isReady() {
+				ready = append(ready, n.shape)
+			}
+		}
+	}
+	return ready
 }
 
 func (s *Session) ensureLoaded() error {
@@ -138,11 +148,11 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 	if s.closed {
 		return fmt.Errorf("%s: %w", s.name, ErrClosed)
 	}
-	c := s.rt.pickGPU()
-	if c == nil || len(shape) == 0 || s.single && shape[0] != 1 {
+	l := s.pickQueue(shape)
+	if l == nil || int64(len(data)) != Shape(shape).Values() {
 		return s.runOnCPU(ctx, shape, data, use)
 	}
-	l, start := s.queues[slices.Index(s.rt.gpus, c)], time.Now()
+	start := time.Now()
 	failed, err := l.run(ctx, shape, data, func(out []Output) error {
 		if l.needsCrossCheck() {
 			return s.crossCheck(ctx, l, shape, data, out, use)
@@ -154,9 +164,12 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 	if failed == nil {
 		return err
 	}
+	if errors.Is(failed, errNotLoaded) {
+		return s.runOnCPU(ctx, shape, data, use)
+	}
 	// Do not blame the GPU if the CPU fails too.
 	if err = s.runOnCPU(ctx, shape, data, use); err == nil || !errors.Is(err, ErrModel) && ctx.Err() == nil {
-		c.recordFailure(failed)
+		l.gpu.recordFailure(failed)
 	}
 	return err
 }
@@ -245,11 +258,11 @@ func (s *Session) Close() error {
 	if s.closed {
 		return nil
 	}
-	s.closed = true
 	var err error
 	for _, l := range s.queues {
 		err = errors.Join(err, l.close())
 	}
+	s.closed = true // only now, as a GPU that was loading the model may have run it on the CPU
 	if s.s == nil {
 		return err
 	}

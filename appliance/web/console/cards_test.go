@@ -15,7 +15,7 @@ type hot struct{ onnx.LoadedModel }
 
 func (hot) Name() string { return "cuda:0" }
 
-func (hot) Load(string, []byte, string, []string) (onnx.LoadedModel, error) { return hot{}, nil }
+func (hot) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) { return hot{}, nil }
 
 func (hot) Close() error { return nil }
 

@@ -1,0 +1,226 @@
+package onnx
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+)
+
+// warmUpRuns is the number of runs before a network takes work. The first builds the cuDNN plans; the second
+// reuses the arena's blocks in another order, and may still extend it.
+const warmUpRuns = 2
+
+var (
+	// errNotLoaded sends a request to the CPU without blaming the GPU.
+	errNotLoaded = errors.New("the network is not loaded")
+	// errWarmUp marks the failure of a network that could be loaded.
+	errWarmUp = errors.New("warm-up failed")
+)
+
+// gpuNetwork is one model in one shape on one GPU.
+type gpuNetwork struct {
+	queue *batchQueue
+	shape Shape
+	rank  int // the number of smaller batches of the same pictures
+
+	arena    atomic.Int64 // its memory limit in bytes
+	loadedAt atomic.Int64 // the GPU's failure count + 1 when it was loaded; 0 if it is not loaded
+	unusable bool         // the model does not take this shape; guarded by gpu.loading
+
+	mu     sync.Mutex // held while it runs
+	loaded LoadedModel
+}
+
+// isReady reports whether the network is warm, and its GPU has not failed since it was loaded.
+func (n *gpuNetwork) isReady() bool { return n.loadedAt.Load() > n.queue.gpu.failures.Load() }
+
+// unload waits for a running batch and frees the network's memory.
+func (n *gpuNetwork) unload() error {
+	n.loadedAt.Store(0)
+	if n.queue.gpu.isLost() { // CUDA would not respond
+		return nil
+	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.loaded == nil {
+		return nil
+	}
+	err := n.loaded.Close()
+	n.loaded = nil
+	return err
+}
+
+// load loads and warms up the network. It returns nil without having loaded it if the network needs more memory,
+// or if the fault lies with the model; the GPU's memory must then be shared out again.
+func (n *gpuNetwork) load() error {
+	c, s := n.queue.gpu, n.queue.session
+	failures := c.failures.Load()
+	loaded, err := s.loadOn(c, n.queue.model, n.shape, n.arena.Load())
+	switch {
+	case err == nil:
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.loaded = loaded
+		n.loadedAt.Store(failures + 1)
+	case errors.Is(err, ErrLost):
+		return err
+	case errors.Is(err, ErrMemoryLimit):
+		n.arena.Store(2 * n.arena.Load())
+	case errors.Is(err, errWarmUp) && !s.takesBatch(n.shape):
+		n.unusable = true
+	default:
+		return err
+	}
+	return nil
+}
+
+// loadOn loads a model file for one shape with a memory limit, and warms it up.
+func (s *Session) loadOn(c *gpu, model []byte, shape Shape, arena int64) (LoadedModel, error) {
+	loaded, err := c.Load(NetworkSpec{Name: s.name, Model: model, Input: s.input, Outputs: s.outputs, Shape: shape, MemoryLimit: arena})
+	if err != nil {
+		return nil, err
+	}
+	blank := make([]float32, shape.Values())
+	for range warmUpRuns {
+		out, err := loaded.Run(shape, blank)
+		if err == nil {
+			err = checkBatch(out, shape[0])
+		}
+		if err != nil {
+			if !errors.Is(err, ErrLost) {
+				err = errors.Join(err, loaded.Close())
+			}
+			return nil, fmt.Errorf("%w: %w", errWarmUp, err)
+		}
+	}
+	return loaded, nil
+}
+
+// takesBatch reports whether the model runs a batch of this shape on the CPU.
+func (s *Session) takesBatch(shape Shape) bool {
+	return s.runOnCPU(context.Background(), shape, make([]float32, shape.Values()), func(out []Output) error { return checkBatch(out, shape[0]) }) == nil
+}
+
+// arrange loads the networks that fit into the GPU's memory and unloads all others. A suspended GPU keeps none.
+// Requests do not wait for it: they run on the CPU until their network is ready.
+func (c *gpu) arrange() error {
+	c.loading.Lock()
+	defer c.loading.Unlock()
+	for {
+		done, err := c.arrangeNext()
+		switch {
+		case errors.Is(err, errWarmUp):
+			c.recordFailure(err) // the next round frees the memory
+		case err != nil:
+			c.outdated.Store(true)
+			return err
+		case done:
+			return nil
+		}
+	}
+}
+
+// arrangeNext shares out the memory, frees what has no share, and then places one model or loads one network.
+func (c *gpu) arrangeNext() (done bool, err error) {
+	all := c.networks()
+	var fit []*gpuNetwork
+	if c.isAvailable() {
+		fit = shareMemory(slices.DeleteFunc(slices.Clone(all), func(n *gpuNetwork) bool {
+			return n.unusable || n.queue.placed && n.queue.model == nil
+		}), c.limit)
+	} else {
+		c.outdated.Store(true)
+	}
+	for _, n := range all {
+		if !n.isReady() || !slices.Contains(fit, n) {
+			err = errors.Join(err, n.unload())
+		}
+	}
+	next := slices.IndexFunc(fit, func(n *gpuNetwork) bool { return n.loadedAt.Load() == 0 })
+	if err != nil || next < 0 {
+		return true, err
+	}
+	l := fit[next].queue
+	if l.placed {
+		err = fit[next].load()
+	} else {
+		var shapes []Shape
+		for _, n := range l.networks {
+			if slices.Contains(fit, n) {
+				shapes = append(shapes, n.shape)
+			}
+		}
+		l.model, err = l.session.place(c, shapes)
+		l.placed = err == nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("%s on %s: %w", l.session.name, c.Name(), err)
+	}
+	return false, nil
+}
+
+// refresh arranges a working GPU in the background if its models have changed or its suspension has ended.
+func (c *gpu) refresh() {
+	if !c.outdated.Load() || !c.isAvailable() || !c.outdated.CompareAndSwap(true, false) {
+		return
+	}
+	go func() {
+		if err := c.arrange(); err != nil {
+			c.recordFailure(err)
+		}
+	}()
+}
+
+// networks returns the networks of all models that want to run on the GPU, loaded or not.
+func (c *gpu) networks() (all []*gpuNetwork) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, l := range c.queues {
+		all = append(all, l.networks...)
+	}
+	return all
+}
+
+// queueOn returns the session's queue on a GPU. The first call asks for a share of the GPU's memory.
+func (s *Session) queueOn(c *gpu) *batchQueue {
+	s.queuesMu.Lock()
+	defer s.queuesMu.Unlock()
+	if i := slices.IndexFunc(s.queues, func(l *batchQueue) bool { return l.gpu == c }); i >= 0 {
+		return s.queues[i]
+	}
+	l := &batchQueue{gpu: c, session: s, workers: s.rt.workers}
+	for _, shape := range s.gpuShapes {
+		n := &gpuNetwork{queue: l, shape: shape}
+		n.arena.Store(estimateArena(s.model, shape))
+		for _, other := range s.gpuShapes {
+			if other[0] < shape[0] && shape.holds(other) {
+				n.rank++
+			}
+		}
+		l.networks = append(l.networks, n)
+	}
+	s.queues = append(s.queues, l)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.queues = append(c.queues, l)
+	c.outdated.Store(true)
+	return l
+}
+
+// close unloads the model, and leaves its memory to the others.
+func (l *batchQueue) close() (err error) {
+	c := l.gpu
+	c.loading.Lock()
+	defer c.loading.Unlock()
+	c.mu.Lock()
+	c.queues = slices.DeleteFunc(c.queues, func(other *batchQueue) bool { return other == l })
+	c.mu.Unlock()
+	for _, n := range l.networks {
+		err = errors.Join(err, n.unload())
+	}
+	c.outdated.Store(true)
+	return err
+}

@@ -1,0 +1,52 @@
+package onnx
+
+import (
+	"cmp"
+	"slices"
+)
+
+// No GPU has measured these sizes. A network that needs more than its estimate finds out while it warms up, and is
+// loaded again with twice as much.
+const (
+	// assumedMemory is the size of a device whose driver does not report it.
+	assumedMemory = 8 << 30
+	// contextMemory is set aside on each device for CUDA's context and kernels.
+	contextMemory = 512 << 20
+	// handleMemory is set aside for each network's cuBLAS and cuDNN handles, which lie outside its arena.
+	handleMemory = 32 << 20
+	// workspaceMemory is the part of an arena that cuDNN may use as scratch space.
+	workspaceMemory = 32 << 20
+	// activationFactor is the assumed size of a network's intermediate tensors relative to its input.
+	activationFactor = 32
+)
+
+// memoryLimit returns how much of a device's memory the process may use. The other half is left for what the
+// estimates miss, and for other programs.
+func memoryLimit(h *Health) int64 {
+	if h != nil && h.Memory > 0 {
+		return int64(h.Memory / 2)
+	}
+	return assumedMemory / 2
+}
+
+// estimateArena returns the first limit to try for a network. Weights count twice, because the provider copies
+// those that it rearranges.
+func estimateArena(model []byte, shape Shape) int64 {
+	return workspaceMemory + 2*int64(len(model)) + activationFactor*shape.bytes()
+}
+
+// shareMemory returns the networks that fit into limit. Every model gets its smallest batches before any gets a
+// larger one, so a small device, or a second pack, costs batch sizes before it costs models.
+func shareMemory(all []*gpuNetwork, limit int64) (fit []*gpuNetwork) {
+	all = slices.Clone(all)
+	slices.SortStableFunc(all, func(a, b *gpuNetwork) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.shape.Values(), b.shape.Values()))
+	})
+	left := limit - contextMemory
+	for _, n := range all {
+		if need := n.arena.Load() + handleMemory; need <= left {
+			fit, left = append(fit, n), left-need
+		}
+	}
+	return fit
+}
