@@ -163,14 +163,19 @@ func (l *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 		l.workers.shares.charge(a.Claim, took*time.Duration(a.shape[0])/time.Duration(shape[0]))
 	}
 	if errors.Is(err, ErrMemoryLimit) { // It gets more when it is loaded again.
-		n.loadedAt.Store(0)
 		n.arena.Store(2 * n.arena.Load())
+		n.loadedAt.Store(0)
+		l.gpu.outdated.Store(true)
 	}
 	if err == nil {
 		err = checkBatch(out, n.shape[0])
 	}
 	if err != nil {
 		return err
+	}
+	if n.fresh { // Each shape has its own kernels, so the CPU checks each anew.
+		n.fresh = false
+		l.agreed.Store(0)
 	}
 	l.gpu.batches.Add(1)
 	l.gpu.pictures.Add(shape[0])

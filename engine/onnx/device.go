@@ -84,6 +84,12 @@ func (c *gpu) isLost() bool {
 	return c.lost
 }
 
+func (c *gpu) isRemoved() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.removed
+}
+
 // suspend takes the GPU out of use until the given time.
 func (c *gpu) suspend(until time.Time, problem string) {
 	c.mu.Lock()

@@ -26,10 +26,15 @@ type standIn struct {
 	before  func(batch int64) error // called before a run
 	after   func([]float32)         // called after a run, with each output
 	loading error
+	memory  uint64 // its size, if the driver reports it
+	needs   int64  // the least memory limit with which a network runs
 
-	mu      sync.Mutex
-	batches []int64
-	first   []float32 // of each batch
+	mu         sync.Mutex
+	batches    []int64
+	first      []float32 // of each batch
+	loads      int
+	open, held int64 // networks, and the sum of their memory limits
+	peak       int64 // of held
 }
 
 func (d *standIn) Name() string { return "gpu:0" }
@@ -38,15 +43,41 @@ func (d *standIn) Load(n onnx.NetworkSpec) (onnx.LoadedModel, error) {
 	if d.loading != nil {
 		return nil, d.loading
 	}
-	return &onStandIn{d, d.rt.NewSession(n.Name, n.Model, n.Input, n.Outputs)}, nil
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.loads, d.open, d.held = d.loads+1, d.open+1, d.held+n.MemoryLimit
+	d.peak = max(d.peak, d.held)
+	return &onStandIn{d: d, spec: n, Session: d.rt.NewSession(n.Name, n.Model, n.Input, n.Outputs)}, nil
+}
+
+func (d *standIn) Health() (onnx.Health, bool) { return onnx.Health{Memory: d.memory}, d.memory > 0 }
+
+func (d *standIn) openNetworks() int64 {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.open
 }
 
 type onStandIn struct {
-	d *standIn
+	d    *standIn
+	spec onnx.NetworkSpec
 	*onnx.Session
 }
 
+func (l *onStandIn) Close() error {
+	l.d.mu.Lock()
+	defer l.d.mu.Unlock()
+	l.d.open, l.d.held = l.d.open-1, l.d.held-l.spec.MemoryLimit
+	return l.Session.Close()
+}
+
 func (l *onStandIn) Run(shape []int64, data []float32) (out []onnx.Output, err error) {
+	if !slices.Equal(shape, l.spec.Shape) {
+		l.d.t.Errorf("the network for %v got %v", l.spec.Shape, shape)
+	}
+	if l.spec.MemoryLimit < l.d.needs {
+		return nil, onnx.ErrMemoryLimit
+	}
 	l.d.mu.Lock()
 	l.d.batches, l.d.first = append(l.d.batches, shape[0]), append(l.d.first, data[0])
 	l.d.mu.Unlock()
@@ -81,6 +112,41 @@ func withGPU(t *testing.T, change func(*standIn, *onnx.Config)) (*onnx.Runtime, 
 	return rt, d
 }
 
+// onGPU returns a session that doubles four values, in batches of 1, 8 and 32 on a GPU.
+func onGPU(t *testing.T, rt *onnx.Runtime) *onnx.Session {
+	t.Helper()
+	s := rt.NewSession("the model", halves(t), "x", []string{"double"}, onnx.Shape{1, 4}, onnx.Shape{8, 4}, onnx.Shape{32, 4})
+	t.Cleanup(func() {
+		if err := s.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return s
+}
+
+// warmOnGPU is like onGPU, but also warms the session up and forgets those runs.
+func warmOnGPU(t *testing.T, rt *onnx.Runtime, d *standIn) *onnx.Session {
+	t.Helper()
+	s := onGPU(t, rt)
+	if err := s.Warm(); err != nil {
+		t.Fatal(err)
+	}
+	d.batches, d.first = nil, nil
+	return s
+}
+
+// resume ends the GPU's suspension, and waits until its networks are loaded again.
+func resume(t *testing.T, rt *onnx.Runtime, d *standIn) {
+	t.Helper()
+	rt.Rest("gpu:0", time.Now())
+	if err := rt.Settle(); err != nil {
+		t.Fatal(err)
+	}
+	d.batches, d.first = nil, nil
+}
+
+func plainGPU(*standIn, *onnx.Config) {}
+
 // hold blocks a GPU's first run until free is closed.
 func hold(d *standIn) (held, free chan struct{}) {
 	held, free = make(chan struct{}), make(chan struct{})
@@ -109,11 +175,12 @@ func waits(t *testing.T, rt *onnx.Runtime, n int64) {
 	testwait.Until(t, func() bool { return rt.Devices()[0].Waiting == n }, func() string { return fmt.Sprintf("%+v, not %d waiting", rt.Devices()[0], n) })
 }
 
-// Requests that arrive while the GPU is busy form its next batch, without the cancelled ones.
+// Requests that arrive while the GPU is busy form its next batch, without the cancelled ones. A batch of five is
+// padded to eight.
 func TestGPUTakesBatches(t *testing.T) {
-	var held, free chan struct{}
-	rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { held, free = hold(d) })
-	s := session(t, rt, halves(t), "x", "double")
+	rt, d := withGPU(t, plainGPU)
+	s := warmOnGPU(t, rt, d)
+	held, free := hold(d)
 	var done sync.WaitGroup
 	well := func(err error) {
 		if err != nil {
@@ -131,19 +198,19 @@ func TestGPUTakesBatches(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	for i := range 40 {
+	for i := range 37 {
 		asks(t.Context(), s, float32(i), &done, well)
 	}
-	waits(t, rt, 42)
+	waits(t, rt, 39)
 	cancel()
 	gone.Wait()
-	waits(t, rt, 41)
+	waits(t, rt, 38)
 	close(free)
 	done.Wait()
 	if want := []int64{1, 32, 8, 1}; !slices.Equal(d.batches, want) || d.first[3] != 50 {
 		t.Errorf("batches of %v, want %v, and what can wait last: %v", d.batches, want, d.first)
 	}
-	if c := rt.Devices()[0]; c.Pictures != 42 || c.Batches != 4 || c.Failures != 0 || c.Busy == 0 || c.Problem != "" {
+	if c := rt.Devices()[0]; c.Pictures != 39 || c.Batches != 4 || c.Failures != 0 || c.Busy == 0 || c.Problem != "" {
 		t.Errorf("%+v", c)
 	}
 }
@@ -153,10 +220,10 @@ func TestGPUThatFails(t *testing.T) {
 	for _, cause := range []error{errors.New("out of memory"), onnx.ErrLost} {
 		lost := ""
 		rt, d := withGPU(t, func(d *standIn, c *onnx.Config) {
-			d.before = func(int64) error { return cause }
 			c.Lost = func(device string, err error) { lost = device }
 		})
-		s := session(t, rt, halves(t), "x", "double")
+		s := warmOnGPU(t, rt, d)
+		d.before = func(int64) error { return cause }
 		all := rt.Workers()
 		for range 3 {
 			if err := s.Run(t.Context(), four, count, func(out []onnx.Output) error { return nil }); err != nil {
@@ -175,8 +242,8 @@ func TestGPUThatFails(t *testing.T) {
 			continue
 		}
 		d.before = nil
-		rt.Rest("gpu:0", time.Now())
-		if err := s.Run(t.Context(), four, count, ignore); err != nil || len(d.batches) != 2 || rt.Devices()[0].Problem != "" || rt.AvailableWorkers() != all {
+		resume(t, rt, d)
+		if err := s.Run(t.Context(), four, count, ignore); err != nil || len(d.batches) != 1 || rt.Devices()[0].Problem != "" || rt.AvailableWorkers() != all {
 			t.Errorf("tried again: %v, %v, %+v", err, d.batches, rt.Devices()[0])
 		}
 	}
@@ -190,8 +257,9 @@ func TestGPUThatComputesWrongly(t *testing.T) {
 		"not a number": func(v []float32) { v[0] = float32(math.NaN()) },
 		"cosine 0.998": func(v []float32) { v[0] += .7 },
 	} {
-		rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.after = wrong })
-		s := session(t, rt, halves(t), "x", "double")
+		rt, d := withGPU(t, plainGPU)
+		s := warmOnGPU(t, rt, d)
+		d.after = wrong
 		right := func() (ok bool) {
 			if err := s.Run(t.Context(), four, []float32{1, 2, 3, 4}, func(out []onnx.Output) error {
 				ok = slices.Equal(out[0].Data, []float32{2, 4, 6, 8})
@@ -209,7 +277,7 @@ func TestGPUThatComputesWrongly(t *testing.T) {
 		}
 
 		d.after = func(v []float32) { v[0] += .01 } // typical GPU rounding
-		rt.Rest("gpu:0", time.Now())
+		resume(t, rt, d)
 		if !right() || right() || rests() {
 			t.Errorf("%s: a GPU that agrees is not used: %+v", name, rt.Devices()[0])
 		}
@@ -221,7 +289,7 @@ func TestGPUThatComputesWrongly(t *testing.T) {
 		if !rests() {
 			t.Errorf("%s, later: %+v", name, rt.Devices()[0])
 		}
-		rt.Rest("gpu:0", time.Now())
+		resume(t, rt, d)
 		if !right() || !rests() {
 			t.Errorf("%s, after a rest: %+v", name, rt.Devices()[0])
 		}
@@ -230,8 +298,12 @@ func TestGPUThatComputesWrongly(t *testing.T) {
 
 // A model or input that fails on every device is not blamed on the GPU.
 func TestGPUIsNotToBlame(t *testing.T) {
-	rt, _ := withGPU(t, func(*standIn, *onnx.Config) {})
-	s := session(t, rt, halves(t), "x", "double")
+	rt, _ := withGPU(t, plainGPU)
+	s := rt.NewSession("the model", halves(t), "x", []string{"double"}, onnx.Shape{1, 3}, onnx.Shape{1, 4})
+	defer s.Close()
+	if err := s.Warm(); err != nil || fmt.Sprint(s.GPUShapes("gpu:0")) != "[[1 4]]" {
+		t.Error(err, s.GPUShapes("gpu:0"))
+	}
 	if err := s.Run(t.Context(), []int64{1, 3}, count[:3], ignore); !errors.Is(err, onnx.ErrModel) {
 		t.Error(err)
 	}
@@ -243,7 +315,7 @@ func TestGPUIsNotToBlame(t *testing.T) {
 // An unusable GPU is reported at startup, with the loader's message.
 func TestGPUThatCannotBeUsed(t *testing.T) {
 	rt, _ := withGPU(t, func(d *standIn, _ *onnx.Config) { d.loading = errors.New("libcuda.so.1: no such file") })
-	err := session(t, rt, halves(t), "x", "double").Warm()
+	err := onGPU(t, rt).Warm()
 	if err == nil || !strings.Contains(err.Error(), "the model on gpu:0: libcuda.so.1") {
 		t.Error(err)
 	}
@@ -259,7 +331,7 @@ func TestHotGPURests(t *testing.T) {
 	if c := rt.Devices()[0]; !strings.Contains(c.Problem, "90 °C") {
 		t.Errorf("%+v", c)
 	}
-	if err := session(t, rt, halves(t), "x", "double").Run(t.Context(), four, count, ignore); err != nil || len(d.batches) != 0 {
+	if err := warmOnGPU(t, rt, d).Run(t.Context(), four, count, ignore); err != nil || d.loads != 0 {
 		t.Error(err, d.batches)
 	}
 }
@@ -270,7 +342,7 @@ typedef struct { unsigned long long total, free, used; } memory;
 typedef struct { unsigned int gpu, memory; } use;
 int nvmlInit_v2(void) { return 0; }
 int nvmlDeviceGetHandleByIndex_v2(unsigned int i, void **gpu) { *gpu = (void *)(long)(i + 1); return i > 1; }
-int nvmlDeviceGetTemperature(void *gpu, int sensor, unsigned int *t) { *t = 60 + (long)gpu; return sensor; }
+int nvmlDeviceGetTemperature(void *gpu, int sensor, unsigned int *t) { *t = 60 + (long)gpu; return sensor || (long)gpu == 1; }
 int nvmlDeviceGetTemperatureThreshold(void *gpu, int kind, unsigned int *t) { *t = 95; return kind != 1; }
 int nvmlDeviceGetMemoryInfo(void *gpu, memory *m) { m->total = 16ull << 30; m->free = 15ull << 30; m->used = 1ull << 30; return 0; }
 int nvmlDeviceGetUtilizationRates(void *gpu, use *u) { u->gpu = 50; u->memory = 1; return 0; }
@@ -286,6 +358,9 @@ func TestWhatTheDriverSays(t *testing.T) {
 	}
 	if h, ok := onnx.ReadHealth(lib, 1); !ok || h != (onnx.Health{Used: 1 << 30, Memory: 16 << 30, Load: .5, Degrees: 62, ThrottleDegrees: 95}) {
 		t.Errorf("%+v, %t", h, ok)
+	}
+	if h, ok := onnx.ReadHealth(lib, 0); !ok || h.Memory != 16<<30 || h.Degrees != 0 {
+		t.Errorf("a virtual GPU without a thermometer: %+v, %t", h, ok)
 	}
 	for _, none := range []struct {
 		lib string

@@ -2,6 +2,7 @@ package onnx
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 )
@@ -16,6 +17,17 @@ func (r *Runtime) Rest(device string, until time.Time) {
 		}
 	}
 }
+
+// Settle waits until every GPU has loaded and freed what it would in the background.
+func (r *Runtime) Settle() (err error) {
+	for _, c := range r.gpus() {
+		err = errors.Join(err, c.arrange())
+	}
+	return err
+}
+
+// ClassifyCUDAError classifies a message of the CUDA provider.
+func ClassifyCUDAError(text string) error { return classifyCUDAError(errors.New(text)) }
 
 // ReadHealth reads a GPU's health through the given library instead of the driver's.
 func ReadHealth(lib string, gpu int) (Health, bool) {

@@ -32,6 +32,7 @@ type gpuNetwork struct {
 
 	mu     sync.Mutex // held while it runs
 	loaded LoadedModel
+	fresh  bool // it has only warmed up so far
 }
 
 // isReady reports whether the network is warm, and its GPU has not failed since it was loaded.
@@ -57,13 +58,16 @@ func (n *gpuNetwork) unload() error {
 // or if the fault lies with the model; the GPU's memory must then be shared out again.
 func (n *gpuNetwork) load() error {
 	c, s := n.queue.gpu, n.queue.session
+	if err := n.unload(); err != nil { // in case it has just outgrown its limit
+		return err
+	}
 	failures := c.failures.Load()
 	loaded, err := s.loadOn(c, n.queue.model, n.shape, n.arena.Load())
 	switch {
 	case err == nil:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.loaded = loaded
+		n.loaded, n.fresh = loaded, true
 		n.loadedAt.Store(failures + 1)
 	case errors.Is(err, ErrLost):
 		return err
@@ -109,6 +113,7 @@ func (s *Session) takesBatch(shape Shape) bool {
 func (c *gpu) arrange() error {
 	c.loading.Lock()
 	defer c.loading.Unlock()
+	c.outdated.Store(false)
 	for {
 		done, err := c.arrangeNext()
 		switch {
@@ -202,7 +207,7 @@ func (s *Session) queueOn(c *gpu) *batchQueue {
 		}
 		l.networks = append(l.networks, n)
 	}
-	s.queues = append(s.queues, l)
+	s.queues = append(slices.DeleteFunc(s.queues, func(old *batchQueue) bool { return old.gpu.isRemoved() }), l)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.queues = append(c.queues, l)

@@ -1,0 +1,207 @@
+package onnx_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"gatehouse/engine"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/onnx"
+	"gatehouse/engine/pack"
+	"gatehouse/store/testwait"
+)
+
+// double runs a batch of n pictures and checks its results.
+func double(t *testing.T, s *onnx.Session, n int64) {
+	t.Helper()
+	var in, want []float32
+	for i := range 4 * n {
+		in, want = append(in, float32(i+1)), append(want, float32(2*i+2))
+	}
+	err := s.Run(t.Context(), []int64{n, 4}, in, func(out []onnx.Output) error {
+		if !slices.Equal(out[0].Shape, []int64{n, 4}) || !slices.Equal(out[0].Data, want) {
+			return fmt.Errorf("a batch of %d gave %v", n, out)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// Batches are padded to the next shape, larger ones run on the CPU, and nothing is loaded after the warm-up.
+func TestGPURunsOnlyItsShapes(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	s := warmOnGPU(t, rt, d)
+	for _, n := range []int64{1, 2, 8, 33, 9, 32, 1} {
+		double(t, s, n)
+	}
+	double(t, session(t, rt, halves(t), "x", "double"), 1) // It has no shapes.
+	if want := []int64{1, 8, 8, 32, 32, 1}; !slices.Equal(d.batches, want) || d.loads != 3 {
+		t.Errorf("batches of %v, want %v; %d networks loaded", d.batches, want, d.loads)
+	}
+}
+
+// A GPU may compute one shape wrongly and the others correctly.
+func TestEachShapeIsCrossChecked(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	s := warmOnGPU(t, rt, d)
+	double(t, s, 1)
+	d.after = func(v []float32) { clear(v) }
+	double(t, s, 5)
+	if c := rt.Devices()[0]; c.Failures != 1 {
+		t.Errorf("%+v", c)
+	}
+}
+
+// Neither freeing nor loading again needs more than the requests that arrive.
+func TestFailedGPUIsFreedAndLoadedAgain(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	s, other := warmOnGPU(t, rt, d), warmOnGPU(t, rt, d)
+	d.before = func(int64) error { return errors.New("out of memory") }
+	double(t, s, 1)
+	status := func() string { return fmt.Sprintf("%+v", rt.Devices()[0]) }
+	testwait.Until(t, func() bool { return d.openNetworks() == 0 }, status)
+	double(t, other, 1)
+
+	d.before = nil
+	rt.Rest("gpu:0", time.Now())
+	testwait.Until(t, func() bool {
+		double(t, s, 1)
+		c := rt.Devices()[0]
+		return c.Networks == 6 && c.Problem == ""
+	}, status)
+	if d.openNetworks() != 6 || rt.Devices()[0].Failures != 1 {
+		t.Errorf("%d networks are open: %s", d.openNetworks(), status())
+	}
+}
+
+func TestGPUThatFailsToWarmUp(t *testing.T) {
+	rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) {
+		d.before = func(int64) error { return errors.New("no kernel image") }
+	})
+	double(t, warmOnGPU(t, rt, d), 1)
+	if c := rt.Devices()[0]; !strings.Contains(c.Problem, "no kernel image") || d.openNetworks() != 0 {
+		t.Errorf("%d networks are open: %+v", d.openNetworks(), c)
+	}
+}
+
+// A network that needs more than its estimate gets it, at the cost of larger batches, or else stays on the CPU.
+func TestNetworkThatNeedsMoreMemory(t *testing.T) {
+	for needs, want := range map[int64]string{100 << 20: "[[1 4] [8 4] [32 4]]", 500 << 20: "[[1 4] [8 4]]", 2 << 30: "[]"} {
+		rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.memory, d.needs = 4<<30, needs })
+		s := warmOnGPU(t, rt, d)
+		double(t, s, 20)
+		if got, c := fmt.Sprint(s.GPUShapes("gpu:0")), rt.Devices()[0]; got != want || c.Failures != 0 || d.peak > 2<<30 {
+			t.Errorf("needing %d MiB: shapes %s, want %s; peak %d MiB; %+v", needs>>20, got, want, d.peak>>20, c)
+		}
+	}
+}
+
+// A model that arrives later takes memory from the largest batches, and gives it back when it is closed.
+func TestModelsShareTheMemory(t *testing.T) {
+	rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.memory = 2 * (512 + 4*65) << 20 }) // four networks
+	first, second := warmOnGPU(t, rt, d), warmOnGPU(t, rt, d)
+	if got := fmt.Sprint(first.GPUShapes("gpu:0"), second.GPUShapes("gpu:0")); got != "[[1 4] [8 4]] [[1 4] [8 4]]" {
+		t.Error(got)
+	}
+	if err := first.Close(); err != nil {
+		t.Fatal(err)
+	}
+	testwait.Until(t, func() bool {
+		double(t, second, 20)
+		return len(second.GPUShapes("gpu:0")) == 3
+	}, func() string { return fmt.Sprint(second.GPUShapes("gpu:0")) })
+}
+
+// hollow is a GPU of a given size that computes nothing.
+type hollow uint64
+
+func (hollow) Name() string                                      { return "gpu:0" }
+func (h hollow) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) { return h, nil }
+func (hollow) Run([]int64, []float32) ([]onnx.Output, error)     { return nil, nil }
+func (hollow) Close() error                                      { return nil }
+func (h hollow) Health() (onnx.Health, bool)                     { return onnx.Health{Memory: uint64(h)}, true }
+
+// On a T4, every shape of the pack fits into half the memory. A small GPU still takes every model.
+func TestPackFitsTheGPU(t *testing.T) {
+	networks := map[hollow]int{}
+	const t4, small hollow = 15360 << 20, 4 << 30
+	for _, size := range []hollow{80 << 30, t4, small} {
+		c := enginetest.Runtime(t)
+		c.Devices = []onnx.Device{size}
+		e, err := engine.Open(engine.Config{Runtime: c, Pack: enginetest.Pack(t)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := e.Warm(); err != nil {
+			t.Fatal(err)
+		}
+		for _, n := range e.Networks() {
+			onCPU := slices.Contains([]pack.Task{pack.FaceEyes, pack.TextRecognise, pack.MRZRecognise}, n.Model.Task)
+			if shapes := n.GPUShapes("gpu:0"); onCPU != (len(shapes) == 0) {
+				t.Errorf("%d MiB: %s has the shapes %v", size>>20, n.Model.Name, shapes)
+			}
+		}
+		d := e.Devices()[0]
+		networks[size] = d.Networks
+		t.Logf("%d MiB: %d networks in %d MiB", size>>20, d.Networks, d.MemoryReserved>>20)
+		if d.MemoryReserved > int64(size/2) {
+			t.Errorf("%d MiB: %+v", size>>20, d)
+		}
+		if err := e.Close(); err != nil || e.Devices()[0].Networks != 0 {
+			t.Error(err, e.Devices())
+		}
+	}
+	if networks[t4] != networks[80<<30] || networks[small] >= networks[t4] {
+		t.Errorf("networks by memory: %v", networks)
+	}
+}
+
+func TestDevicesChangeWhileRunning(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	s := warmOnGPU(t, rt, d)
+	var running sync.WaitGroup
+	for range 4 {
+		running.Go(func() {
+			for n := range int64(200) {
+				double(t, s, 1+n%9)
+			}
+		})
+	}
+	for range 5 {
+		if err := errors.Join(rt.SetDevices(nil, false), rt.SetDevices([]onnx.Device{d}, false), s.Warm()); err != nil {
+			t.Error(err)
+		}
+	}
+	running.Wait()
+	if c := rt.Devices()[0]; c.Failures != 0 || d.openNetworks() != 3 {
+		t.Errorf("%d networks are open: %+v", d.openNetworks(), c)
+	}
+	if err := rt.SetDevices(nil, false); err != nil || d.openNetworks() != 0 || rt.Workers() != 1 {
+		t.Error(err, d.openNetworks(), rt.Workers())
+	}
+}
+
+func TestErrorsOfCUDA(t *testing.T) {
+	for text, want := range map[string]error{
+		"CUDA failure 717: operation not supported on global/shared address space ; GPU=0": onnx.ErrLost,
+		"CUDA failure 226: Invalid access of peer GPU memory over nvlink ; GPU=0":          onnx.ErrLost,
+		"CUDA error cudaErrorIllegalAddress:an illegal memory access was encountered":      onnx.ErrLost,
+		"Available memory of 1024 is smaller than requested bytes of 4096":                 onnx.ErrMemoryLimit,
+		"CUDA failure 2: out of memory ; GPU=0 ; line=700":                                 nil,
+		"CUDNN failure 700: another library's number":                                      nil,
+	} {
+		err := onnx.ClassifyCUDAError(text)
+		for _, kind := range []error{onnx.ErrLost, onnx.ErrMemoryLimit} {
+			if errors.Is(err, kind) != (kind == want) {
+				t.Errorf("%v, want %v", err, want)
+			}
+		}
+	}
+}
