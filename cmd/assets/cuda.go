@@ -12,6 +12,9 @@ import (
 // cudaFile lists the files of the CUDA pack. The program accepts no others.
 const cudaFile = "cuda.json"
 
+// providerPackage is the source of ONNX Runtime and its CUDA provider. The rest of the pack is NVIDIA's.
+const providerPackage = "onnxruntime-gpu"
+
 // cudaList returns the pack's manifest, as package bundle writes it.
 func (l *lock) cudaList() ([]byte, error) {
 	type file struct {
@@ -36,10 +39,10 @@ func (l *lock) cudaList() ([]byte, error) {
 	return append(b, '\n'), err
 }
 
-// unpackCUDA writes the pack's files into a directory.
-func (l *lock) unpackCUDA(ctx context.Context, c cache, dir string) error {
-	for i := range l.CUDA {
-		a := &l.CUDA[i]
+// unpackCUDA writes the files of some of the pack's sources into a directory.
+func unpackCUDA(ctx context.Context, c cache, sources []artefact, dir string) error {
+	for i := range sources {
+		a := &sources[i]
 		b, path, err := c.get(ctx, a)
 		if err != nil {
 			return err

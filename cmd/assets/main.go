@@ -12,11 +12,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
 const usage = `Usage: go run ./cmd/assets [--lock FILE] [--out DIR] [--cache DIR] [--check]
-                           [--models DIR] [--models-url URL] [--tools DIR] [--cuda DIR]
+                           [--models DIR] [--models-url URL] [--tools DIR]
+                           [--cuda DIR] [--provider DIR]
 
 Fetches what assets.lock pins (pip, npm, apt-get), verifies it, converts it and
 writes it to build/assets. With everything in the cache it needs no network;
@@ -49,6 +51,7 @@ func assets(ctx context.Context, args []string) error {
 	checkOnly := flags.Bool("check", false, "verify the outputs and change nothing")
 	tools := flags.String("tools", "", "unpack the tools of a release's build to this `directory` instead")
 	cuda := flags.String("cuda", "", "unpack the files of the CUDA pack to this `directory` instead")
+	provider := flags.String("provider", "", "unpack only ONNX Runtime's files of the CUDA pack to this `directory` instead")
 	flags.Usage = func() {
 		fmt.Fprint(flags.Output(), usage)
 		flags.PrintDefaults()
@@ -76,7 +79,10 @@ func assets(ctx context.Context, args []string) error {
 		return l.unpackTools(ctx, c, *tools)
 	}
 	if *cuda != "" {
-		return l.unpackCUDA(ctx, c, *cuda)
+		return unpackCUDA(ctx, c, l.CUDA, *cuda)
+	}
+	if *provider != "" {
+		return unpackCUDA(ctx, c, slices.DeleteFunc(l.CUDA, func(a artefact) bool { return a.Package != providerPackage }), *provider)
 	}
 	if l.Liveness != nil {
 		source := modelSource{folder: *models, url: cmp.Or(*modelsURL, l.Liveness.URL), cache: c}
