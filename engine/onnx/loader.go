@@ -197,6 +197,9 @@ func (s *Session) queueOn(c *gpu) *batchQueue {
 		return s.queues[i]
 	}
 	l := &batchQueue{gpu: c, session: s, workers: s.rt.workers}
+	if s.rt.dryRun {
+		l.model, l.placed = s.model, true
+	}
 	for _, shape := range s.gpuShapes {
 		n := &gpuNetwork{queue: l, shape: shape}
 		n.arena.Store(estimateArena(s.model, shape))

@@ -34,12 +34,16 @@ type Config struct {
 	SuspendedUntil map[string]time.Time
 	// Lost is called when a device becomes unusable for this process.
 	Lost func(device string, cause error)
+	// DryRun is for devices that compute nothing, as in make gpu-check. Every model that has GPU shapes runs on
+	// them without being measured, and the CPU repeats each inference and supplies its results.
+	DryRun bool
 }
 
 // Runtime schedules inferences on CPU cores and GPUs. It is safe for concurrent use.
 type Runtime struct {
 	workers *workerPool
 	onLost  func(device string, cause error)
+	dryRun  bool
 
 	changing sync.Mutex // held by SetDevices
 	devices  atomic.Pointer[[]*gpu]
@@ -62,6 +66,7 @@ func Open(c Config) (*Runtime, error) {
 		count = runtime.GOMAXPROCS(0)
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
+	r.dryRun = c.DryRun
 	var gpus []*gpu
 	for _, d := range c.Devices {
 		one := r.newGPU(d)

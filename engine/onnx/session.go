@@ -154,6 +154,9 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 	}
 	start := time.Now()
 	failed, err := l.run(ctx, shape, data, func(out []Output) error {
+		if s.rt.dryRun {
+			return s.runOnCPU(ctx, shape, data, use)
+		}
 		if l.needsCrossCheck() {
 			return s.crossCheck(ctx, l, shape, data, out, use)
 		}
