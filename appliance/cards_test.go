@@ -32,7 +32,7 @@ func TestVerifiedWithoutTheCard(t *testing.T) {
 		t.Errorf("%s", got.Body)
 	}
 	status := string(n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body)
-	if !strings.Contains(status, `"device":"cuda:0"`) || !strings.Contains(status, `"problem":"out of memory"`) {
+	if !strings.Contains(status, `"device":"cuda:0"`) || !strings.Contains(status, `on cuda:0: warm-up failed: out of memory"`) {
 		t.Errorf("%s", status)
 	}
 }
