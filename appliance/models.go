@@ -21,6 +21,7 @@ func (n *Node) openModels(ctx context.Context) (err error) {
 		own = nil
 	}
 	c.Pack = nil // the engine would keep that pack's models in memory after its retirement
+	c.Runtime.Placed = n.logPlacements
 	if n.engine, err = engine.Open(c); err != nil {
 		return err
 	}
@@ -31,6 +32,17 @@ func (n *Node) openModels(ctx context.Context) (err error) {
 		return nil
 	}
 	return n.models.LoadPresent(ctx)
+}
+
+func (n *Node) logPlacements(rows []onnx.Placement) {
+	for _, p := range rows {
+		log := n.Log.Info
+		if p.Wrong {
+			log = n.Log.Error
+		}
+		log("model placement", "model", p.Model, "device", p.Device, "precision", p.Precision, "single", p.Single, "per_picture", p.PerPicture,
+			"batch", p.Batch, "agreement", p.Agreement, "placed", p.Placed, "why", p.Why)
+	}
 }
 
 func (n *Node) countFaces() (faces int) {

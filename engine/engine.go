@@ -23,7 +23,8 @@ type Config struct {
 	Runtime onnx.Config
 	// Pack may be nil. The engine then only decodes pictures and lends its runtime to others (WithPack).
 	Pack *pack.Pack
-	// Decoders are the libraries for formats that are decoded in a sandboxed process.
+	// Decoders are the libraries for formats that are decoded in a sandboxed process. It also supplies
+	// the sample photographs and the font, without which models are placed on GPUs unmeasured.
 	Decoders sandbox.Libraries
 }
 
@@ -39,6 +40,9 @@ type Engine struct {
 
 // Open loads the runtime. Models are loaded at their first use, or by Warm.
 func Open(c Config) (*Engine, error) {
+	if c.Decoders != nil {
+		c.Runtime.Samples = sampleSource(c.Decoders).pictures
+	}
 	rt, err := onnx.Open(c.Runtime)
 	if err != nil {
 		return nil, err
@@ -88,6 +92,9 @@ func (e *Engine) Begin(ctx context.Context) (_ context.Context, end func()) {
 
 // Devices returns the status of the devices other than the CPU.
 func (e *Engine) Devices() []onnx.DeviceStatus { return e.runtime.Devices() }
+
+// Placements returns where each open model runs, also those of other packs, with the measurements that decided it.
+func (e *Engine) Placements() []onnx.Placement { return e.runtime.Placements() }
 
 // RuntimeVersion returns the version of ONNX Runtime.
 func (e *Engine) RuntimeVersion() string { return e.runtime.Version() }

@@ -2830,6 +2830,21 @@ type ModelLoad struct {
 	Pack   string  `json:"pack"`
 }
 
+// ModelMeasurement defines model for ModelMeasurement.
+type ModelMeasurement struct {
+	// Agreement Lower bound of the cosine between its outputs and the CPU's
+	Agreement float64 `json:"agreement"`
+
+	// Batch Pictures in that batch
+	Batch int `json:"batch"`
+
+	// PerPictureMs Time for each picture in a full batch
+	PerPictureMs float64 `json:"per_picture_ms"`
+
+	// SingleMs Time for one picture
+	SingleMs float64 `json:"single_ms"`
+}
+
 // ModelNode defines model for ModelNode.
 type ModelNode struct {
 	// EarlierRelease The node runs a release that does not report its pack, so `packs` is empty
@@ -2860,6 +2875,26 @@ type ModelPack struct {
 
 	// Sha256 Of an imported file
 	Sha256 *string `json:"sha256,omitempty"`
+}
+
+// ModelPlacement How one model did on one device in one precision, when the node loaded it
+type ModelPlacement struct {
+	// Device Example: cuda:0
+	Device   string            `json:"device"`
+	Measured *ModelMeasurement `json:"measured,omitempty"`
+
+	// Model Example: face.detector
+	Model string `json:"model"`
+
+	// Placed The model runs there
+	Placed bool `json:"placed"`
+
+	// Precision fp32 or fp16
+	Precision string `json:"precision"`
+	Why       string `json:"why"`
+
+	// Wrong The device computes wrongly
+	Wrong bool `json:"wrong"`
 }
 
 // ModelProposal A step that takes effect when another person sends the same request.
@@ -4160,12 +4195,15 @@ type Status struct {
 	NotScreened *string `json:"not_screened,omitempty"`
 
 	// Notes Recommendations that need no urgent action; only for administrators of the platform
-	Notes     *[]string  `json:"notes,omitempty"`
-	Retention *Retention `json:"retention,omitempty"`
-	Role      string     `json:"role"`
-	Sealed    bool       `json:"sealed"`
-	SetUp     bool       `json:"set_up"`
-	StateHash string     `json:"state_hash"`
+	Notes *[]string `json:"notes,omitempty"`
+
+	// Placements Where the node that answers runs each model; only with a GPU, and for administrators of the platform
+	Placements *[]ModelPlacement `json:"placements,omitempty"`
+	Retention  *Retention        `json:"retention,omitempty"`
+	Role       string            `json:"role"`
+	Sealed     bool              `json:"sealed"`
+	SetUp      bool              `json:"set_up"`
+	StateHash  string            `json:"state_hash"`
 
 	// Test For a tenant without real customers. It cannot be changed later, and is absent for
 	// all others. `specimens`: only specimens are accepted, and each names its outcome. No

@@ -4312,6 +4312,10 @@ components:
           type: array
           description: Graphics cards of the node that answers; only for administrators of the platform
           items: {$ref: "#/components/schemas/StatusDevice"}
+        placements:
+          type: array
+          description: Where the node that answers runs each model; only with a GPU, and for administrators of the platform
+          items: {$ref: "#/components/schemas/ModelPlacement"}
         forwarding:
           type: array
           description: Destinations of audit log forwarding
@@ -4529,6 +4533,26 @@ components:
         alarm: {type: string, description: "Its name in the log and the metrics, such as `certificate_expiring`"}
         detail: {type: string, description: What was measured}
         next: {type: string, description: What to do}
+    ModelPlacement:
+      type: object
+      description: How one model did on one device in one precision, when the node loaded it
+      required: [model, device, precision, placed, wrong, why]
+      properties:
+        model: {type: string, example: face.detector}
+        device: {type: string, example: "cuda:0"}
+        precision: {type: string, description: fp32 or fp16}
+        measured: {$ref: "#/components/schemas/ModelMeasurement"}
+        placed: {type: boolean, description: The model runs there}
+        wrong: {type: boolean, description: The device computes wrongly}
+        why: {type: string}
+    ModelMeasurement:
+      type: object
+      required: [single_ms, per_picture_ms, batch, agreement]
+      properties:
+        single_ms: {type: number, format: double, description: Time for one picture}
+        per_picture_ms: {type: number, format: double, description: Time for each picture in a full batch}
+        batch: {type: integer, description: Pictures in that batch}
+        agreement: {type: number, format: double, description: Lower bound of the cosine between its outputs and the CPU's}
     StatusDevice:
       type: object
       required: [device, waiting, pictures, batches, failures]

@@ -29,6 +29,7 @@ import (
 	"gatehouse/cmd/eval/faces"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/gallery"
+	"gatehouse/cmd/eval/halfprecision"
 	"gatehouse/cmd/eval/machine"
 	"gatehouse/cmd/eval/recovery"
 	"gatehouse/cmd/eval/rotation"
@@ -46,6 +47,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   challenge  count the simulated customers and attacks that pass the liveness challenge
   chips      verify genuine, altered and foreign chips, and count those that get chip assurance
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
+  fp16       compare the results of half precision, emulated on the CPU, with the usual ones
   zones      read partly occluded and intact MRZs; half an hour
   barcodes   read PDF417 and QR symbols, beside zxing-cpp
   speed      measure time and memory, on pictures that it makes itself
@@ -175,6 +177,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 			return decisions.Run(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Seed: f.seed, Failures: f.failures,
 				Program: f.binary, Release: f.release})
 		},
+		"fp16": func(ctx context.Context, r *figure.Report) error { return halfprecision.Run(ctx, r, f.data, f.rows) },
 		"zones": func(ctx context.Context, r *figure.Report) error {
 			return accuracy.MRZs(ctx, r, accuracy.MRZOptions{Count: f.rows, Seed: int(f.seed), Quick: f.quick, Verbose: f.verbose})
 		},
@@ -224,7 +227,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, challenge, chips, decisions, peers, screening)")
+	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, challenge, chips, decisions, fp16, peers, screening)")
 	fs.StringVar(&f.only,
 		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
@@ -241,7 +244,8 @@ func (f *flags) set() *flag.FlagSet {
 		"search `N` rows instead of 100,000 and then 1,000,000 (gallery, graph), or fill a log of N events instead of 1,000,000 (audit), or hide "+
 			"a part of N MRZs instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue "+
 			"with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys), or verify N cases of each kind instead of 50 "+
-			"drawn ones and all people and specimens (decisions) or 24 (chips), or simulate N people instead of all (challenge)")
+			"drawn ones and all people and specimens (decisions) or 24 (chips), or simulate N people instead of all (challenge), or "+
+			"compare N pictures of each data set instead of 100 (fp16)")
 	fs.Uint64Var(&f.seed, "seed", 0,
 		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")

@@ -18,6 +18,7 @@ type batchQueue struct {
 	workers  *workerPool
 	networks []*gpuNetwork // one for each shape
 
+	placementState
 	placed bool   // place has decided; guarded by gpu.loading
 	model  []byte // the file that place chose; nil: the model stays on the CPU
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 )
 
@@ -21,17 +22,19 @@ const (
 var errGPUMismatch = errors.New("GPU results differ from the CPU's")
 
 // needsCrossCheck reports whether the CPU should repeat the next inference. After a GPU failure, every
-// inference is repeated until GPU and CPU agree. From then on only a sample is repeated.
-func (l *batchQueue) needsCrossCheck() bool {
-	return l.runs.Add(1)%repeatEvery == 0 || l.agreed.Load() <= l.gpu.failures.Load()
+// inference is repeated until GPU and CPU agree. From then on only a sample is repeated, and any result that has
+// left FP16's range.
+func (l *batchQueue) needsCrossCheck(out []Output) bool {
+	return l.runs.Add(1)%repeatEvery == 0 || l.agreed.Load() <= l.gpu.failures.Load() || l.half.Load() && slices.ContainsFunc(out, hasOverflow)
 }
 
 // crossCheck repeats a GPU inference on the CPU and compares the outputs. use receives the CPU's outputs.
 func (s *Session) crossCheck(ctx context.Context, l *batchQueue, shape []int64, data []float32, its []Output, use func([]Output) error) error {
 	failures := l.gpu.failures.Load()
 	return s.runOnCPU(ctx, shape, data, func(ours []Output) error {
-		if err := compareOutputs(its, ours); err != nil {
-			l.gpu.recordFailure(fmt.Errorf("%s: %w", s.name, err))
+		if cosine := agreement(its, ours); cosine < minCosine {
+			l.rejectFP16()
+			l.gpu.recordFailure(fmt.Errorf("%s: %w: agreement is %.4f", s.name, errGPUMismatch, cosine))
 		} else {
 			l.agreed.Store(failures + 1)
 		}
@@ -39,31 +42,38 @@ func (s *Session) crossCheck(ctx context.Context, l *batchQueue, shape []int64, 
 	})
 }
 
-// compareOutputs returns an error if the GPU's outputs differ from the CPU's. It compares each picture
-// separately, so that one wrong result is not averaged away.
-func compareOutputs(gpu, cpu []Output) error {
+// agreement returns a lower bound of the cosine between the GPU's and the CPU's outputs, or 0 if their shapes differ.
+// It compares each picture separately, so that one wrong result is not averaged away.
+func agreement(gpu, cpu []Output) float64 {
 	if !slices.EqualFunc(gpu, cpu, func(a, b Output) bool { return slices.Equal(a.Shape, b.Shape) }) {
-		return fmt.Errorf("%w: the shapes differ", errGPUMismatch)
+		return 0
 	}
+	lowest := 1.0
 	for i, want := range cpu {
 		one := len(want.Data) / int(want.Shape[0])
 		for at := 0; at < len(want.Data); at += one {
-			if !isClose(gpu[i].Data[at:at+one], want.Data[at:at+one]) {
-				return fmt.Errorf("%w: the values of output %d differ", errGPUMismatch, i)
-			}
+			lowest = min(lowest, cosineBound(gpu[i].Data[at:at+one], want.Data[at:at+one]))
 		}
 	}
-	return nil
+	return lowest
 }
 
-// isClose compares by distance, which bounds the angle and also detects a wrong scale. Norms below 1 count as
+// cosineBound compares by distance, which bounds the angle and also detects a wrong scale. Norms below 1 count as
 // 1, because the direction of a near-zero vector is rounding noise.
-func isClose(got, want []float32) bool {
+func cosineBound(got, want []float32) float64 {
 	var distance, length float64 // squared
 	for i, w := range want {
 		d := float64(got[i]) - float64(w)
 		distance += d * d
 		length += float64(w) * float64(w)
 	}
-	return distance <= (1-minCosine*minCosine)*max(1, length) // false for NaN
+	if share := distance / max(1, length); share < 1 { // false for NaN
+		return math.Sqrt(1 - share)
+	}
+	return 0
+}
+
+// hasOverflow reports whether an output has a value that is infinite or not a number.
+func hasOverflow(o Output) bool {
+	return slices.ContainsFunc(o.Data, func(v float32) bool { return !(v >= -math.MaxFloat32 && v <= math.MaxFloat32) })
 }

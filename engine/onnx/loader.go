@@ -149,19 +149,16 @@ func (c *gpu) arrangeNext() (done bool, err error) {
 		return true, err
 	}
 	l := fit[next].queue
+	if l.placeAgain.Swap(false) {
+		l.placed = false
+	}
 	if l.placed {
 		err = fit[next].load()
 	} else {
-		var shapes []Shape
-		for _, n := range l.networks {
-			if slices.Contains(fit, n) {
-				shapes = append(shapes, n.shape)
-			}
-		}
-		l.model, err = l.session.place(c, shapes)
+		l.model, err = l.place(fit)
 		l.placed = err == nil
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, errPlaceAgain) {
 		return false, fmt.Errorf("%s on %s: %w", l.session.name, c.Name(), err)
 	}
 	return false, nil

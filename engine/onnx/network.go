@@ -22,19 +22,19 @@ type Network struct {
 // needs memory only for the models in which it differs. For a model that accepts any size, gpuSizes lists the
 // sizes that may run on a GPU.
 func (r *Runtime) NewNetwork(p *pack.Pack, m *pack.Model, gpuSizes ...Size) *Network {
-	colours := map[pack.Colour]picture.Colour{pack.RGB: picture.RGB, pack.BGR: picture.BGR, pack.Grey: picture.Grey}
 	session, release := r.acquireSession(p, m, gpuShapes(m.Input, gpuSizes))
 	return &Network{
 		Session: session,
 		close:   sync.OnceValue(release),
 		Model:   m,
-		Target: picture.Target{
-			Width: m.Input.Width, Height: m.Input.Height,
-			Colour: colours[m.Input.Colour], Interleaved: m.Input.Layout == pack.NHWC,
-			Mean: m.Input.Mean, Std: m.Input.Std,
-		},
-		inputs: sync.Pool{New: func() any { return new([]float32) }},
+		Target:  targetOf(m.Input),
+		inputs:  sync.Pool{New: func() any { return new([]float32) }},
 	}
+}
+
+func targetOf(in pack.Input) picture.Target {
+	colours := map[pack.Colour]picture.Colour{pack.RGB: picture.RGB, pack.BGR: picture.BGR, pack.Grey: picture.Grey}
+	return picture.Target{Width: in.Width, Height: in.Height, Colour: colours[in.Colour], Interleaved: in.Layout == pack.NHWC, Mean: in.Mean, Std: in.Std}
 }
 
 // Close frees the model, unless another network shares it.
@@ -59,6 +59,7 @@ func (r *Runtime) acquireSession(p *pack.Pack, m *pack.Model, shapes []Shape) (_
 	s := r.shared[key]
 	if s == nil {
 		s = &sharedSession{Session: r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, shapes...)}
+		s.samples = r.newSampler(m)
 		r.shared[key] = s
 	}
 	s.users++

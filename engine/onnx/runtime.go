@@ -16,6 +16,9 @@ import (
 	"time"
 
 	ort "github.com/yalue/onnxruntime_go"
+
+	"gatehouse/engine/pack"
+	"gatehouse/engine/picture"
 )
 
 // Config configures a Runtime.
@@ -34,6 +37,14 @@ type Config struct {
 	SuspendedUntil map[string]time.Time
 	// Lost is called when a device becomes unusable for this process.
 	Lost func(device string, cause error)
+	// Samples returns at least one realistic picture for a task, on which its models are timed and checked. If it is
+	// nil, or SkipPlacement is set, models run on every GPU in FP32 without a measurement.
+	Samples       func(pack.Task) ([]*picture.Picture, error)
+	SkipPlacement bool
+	// Placed is called with the rows of each model that has been measured on a GPU.
+	Placed func([]Placement)
+	// Now is the clock that times the models. If it is nil, it is time.Now.
+	Now func() time.Time
 	// DryRun is for devices that compute nothing, as in make gpu-check. Every model that has GPU shapes runs on
 	// them without being measured, and the CPU repeats each inference and supplies its results.
 	DryRun bool
@@ -44,6 +55,11 @@ type Runtime struct {
 	workers *workerPool
 	onLost  func(device string, cause error)
 	dryRun  bool
+
+	samples       func(pack.Task) ([]*picture.Picture, error)
+	skipPlacement bool
+	onPlaced      func([]Placement)
+	now           func() time.Time
 
 	changing sync.Mutex // held by SetDevices
 	devices  atomic.Pointer[[]*gpu]
@@ -67,6 +83,10 @@ func Open(c Config) (*Runtime, error) {
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
 	r.dryRun = c.DryRun
+	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now
+	if r.now == nil {
+		r.now = time.Now
+	}
 	var gpus []*gpu
 	for _, d := range c.Devices {
 		one := r.newGPU(d)

@@ -30,6 +30,9 @@ type Session struct {
 	queuesMu  sync.Mutex
 	queues    []*batchQueue // one per GPU
 
+	samples sampler                       // nil: the model is placed without a measurement
+	cpuTime atomic.Pointer[time.Duration] // for one sample
+
 	shapes  shapeCache
 	buffers sync.Pool // pool of *[]float32, for outputs of known shape
 
@@ -157,7 +160,7 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 		if s.rt.dryRun {
 			return s.runOnCPU(ctx, shape, data, use)
 		}
-		if l.needsCrossCheck() {
+		if l.needsCrossCheck(out) {
 			return s.crossCheck(ctx, l, shape, data, out, use)
 		}
 		s.runs.Add(1)

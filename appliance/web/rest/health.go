@@ -141,6 +141,9 @@ func (s *Server) GetStatus(w http.ResponseWriter, r *http.Request) {
 		size, _ := s.Sources.State.Size()
 		out.Disk.FreeBytes, out.Disk.TotalBytes, out.Disk.StateBytes = int64(free), int64(total), size
 		out.Alarms, out.Devices = s.alarmsResponse(c, true), s.devicesResponse()
+		if out.Devices != nil {
+			out.Placements = s.placementsResponse()
+		}
 		if note, err := s.Migration.Recommendation(); err != nil {
 			return err
 		} else if note != "" {
@@ -213,6 +216,20 @@ func (s *Server) devicesResponse() *[]api.StatusDevice {
 	}
 	if all == nil {
 		return nil
+	}
+	return &all
+}
+
+// placementsResponse returns where the node runs each model.
+func (s *Server) placementsResponse() *[]api.ModelPlacement {
+	all := []api.ModelPlacement{}
+	for _, p := range s.Engine.Placements() {
+		row := api.ModelPlacement{Model: p.Model, Device: p.Device, Precision: string(p.Precision), Placed: p.Placed, Wrong: p.Wrong, Why: p.Why}
+		if p.Batch > 0 {
+			row.Measured = &api.ModelMeasurement{SingleMs: p.Single.Seconds() * 1000, PerPictureMs: p.PerPicture.Seconds() * 1000,
+				Batch: p.Batch, Agreement: p.Agreement}
+		}
+		all = append(all, row)
 	}
 	return &all
 }

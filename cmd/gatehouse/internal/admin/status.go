@@ -108,6 +108,10 @@ func describeStatus(s *api.Status) string {
 	for _, a := range cli.ValueOr(s.Alarms, nil) {
 		cli.WriteField(&w, "ALARM", fmt.Sprintf("%s: %s. %s", a.Alarm, a.Detail, a.Next))
 	}
+	if s.Placements != nil {
+		w.WriteString("\n")
+		cli.WritePlacements(&w, *s.Placements)
+	}
 	return w.String()
 }
 

@@ -25,14 +25,7 @@ selects the built-in pack of releases 0.2.0 and 0.3.0. A draft from
 'gatehouse models build' is listed too, and marked as uncalibrated.`,
 			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runModelsList },
 		},
-		{
-			Name: "models verify", Summary: "verify the models' checksums and load them",
-			Manual: `
-Checks the SHA-256 of every file in the pack and of the runtime, then loads each
-model. If anything differs from the original build, it exits with 1 and prints the
-file's name.`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runModelsVerify },
-		},
+		modelsVerifyCommand(),
 		modelsBuildCommand(),
 		modelsEvalCommand(),
 	}
@@ -104,36 +97,4 @@ func printCalibration(w io.Writer, c *pack.Calibration) {
 			g.People, g.FalseMatches, g.Pairs, 1000*g.Rate, 1000*g.Low, 1000*g.High)
 	}
 	table.Flush()
-}
-
-type modelsVerifyResult struct {
-	Pack    string   `json:"pack"`
-	Version string   `json:"version"`
-	Models  []string `json:"models"`
-	OK      bool     `json:"ok"`
-}
-
-func runModelsVerify(_ context.Context, c *cli.Call, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("%w: expected no arguments; use --models to select another pack", cli.ErrUsage)
-	}
-	e, err := c.OpenEngine()
-	if err != nil {
-		return err
-	}
-	defer e.Close()
-	if err := e.Warm(); err != nil {
-		return err
-	}
-	r := modelsVerifyResult{Pack: e.Pack().ID, Version: e.Pack().Version, OK: true}
-	for _, n := range e.Networks() {
-		r.Models = append(r.Models, n.Model.Name)
-	}
-	if c.JSON || c.JSONL {
-		c.Print(r)
-		return nil
-	}
-	fmt.Fprintf(c.Out, "pack %s, version %s: %s, every byte as recorded, all load on ONNX Runtime %s\n", r.Pack, r.Version,
-		cli.Plural(len(r.Models), "model"), e.RuntimeVersion())
-	return nil
 }
