@@ -33,6 +33,10 @@ func (c CUDA) Load(n NetworkSpec) (LoadedModel, error) {
 	if err := errors.Join(o.SetIntraOpNumThreads(1), o.SetInterOpNumThreads(1), o.SetMemPattern(false)); err != nil {
 		return nil, err
 	}
+	// Each error is also returned, and reaching the memory limit during the warm-up is no fault to report.
+	if err := o.SetLogSeverityLevel(ort.LoggingLevelFatal); err != nil {
+		return nil, err
+	}
 	p, err := ort.NewCUDAProviderOptions()
 	if err != nil {
 		return nil, explainGPUError(err)

@@ -16,8 +16,6 @@ const (
 	handleMemory = 32 << 20
 	// workspaceMemory is the part of an arena that cuDNN may use as scratch space.
 	workspaceMemory = 32 << 20
-	// activationFactor is the assumed size of a network's intermediate tensors relative to its input.
-	activationFactor = 32
 )
 
 // memoryLimit returns how much of a device's memory the process may use. The other half is left for what the
@@ -32,7 +30,16 @@ func memoryLimit(h *Health) int64 {
 // estimateArena returns the first limit to try for a network. Weights count twice, because the provider copies
 // those that it rearranges.
 func estimateArena(model []byte, shape Shape) int64 {
-	return workspaceMemory + 2*int64(len(model)) + activationFactor*shape.bytes()
+	// Models of small crops keep many channels at full resolution, and models of whole pictures shrink them at once.
+	// The factors cover what the CUDA provider allocates for the intermediate tensors of the default pack.
+	factor := int64(32)
+	switch picture := shape.bytes() / shape[0]; {
+	case picture < largePicture/4:
+		factor = 128
+	case picture >= largePicture:
+		factor = 20
+	}
+	return workspaceMemory + 2*int64(len(model)) + factor*shape.bytes()
 }
 
 // shareMemory returns the networks that fit into limit. Every model gets its smallest batches before any gets a
