@@ -104,6 +104,13 @@ cuda-pack:
 	@mkdir -p build/release
 	go run ./cmd/release cuda build/cuda build/release/gatehouse-cuda.pack
 
+# Runs 1,000 verifications, or ROWS, through the real CUDA provider over a stand-in for NVIDIA's
+# libraries. It needs no GPU, and fetches 250 MB once.
+.PHONY: gpu-check
+gpu-check: assets
+	go run ./cmd/assets --provider build/gpu-check
+	go run ./cmd/eval gpu $(ROWS:%=--rows %)
+
 # Installs the Debian packages that the build needs, or lists them if it lacks permission.
 deps:
 	@sh cmd/deps.sh

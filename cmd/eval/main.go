@@ -29,6 +29,7 @@ import (
 	"gatehouse/cmd/eval/faces"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/gallery"
+	"gatehouse/cmd/eval/gpu"
 	"gatehouse/cmd/eval/halfprecision"
 	"gatehouse/cmd/eval/machine"
 	"gatehouse/cmd/eval/recovery"
@@ -52,6 +53,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   barcodes   read PDF417 and QR symbols, beside zxing-cpp
   speed      measure time and memory, on pictures that it makes itself
   service    measure the built program as a node, on a disk
+  gpu        count the CUDA provider's plans and memory over a stand-in; fails on a missed goal
   gallery    search for faces beside other programs; takes 7 GB of disk
   graph      the same with HNSW indexes, beside hnswlib, FAISS, usearch and coder/hnsw
   audit      fill an audit log, search, export, verify and forward it
@@ -186,6 +188,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"service": func(ctx context.Context, r *figure.Report) error {
 			return service.Run(ctx, r, service.Options{Program: f.binary, Only: f.only, Quick: f.quick})
 		},
+		"gpu": func(ctx context.Context, r *figure.Report) error { return gpu.Run(ctx, r, f.rows) },
 		"gallery": func(ctx context.Context, r *figure.Report) error {
 			return gallery.Run(ctx, r, gallery.Options{Only: f.only, Rows: f.rows, Long: f.long, Quick: f.quick})
 		},
@@ -245,7 +248,7 @@ func (f *flags) set() *flag.FlagSet {
 			"a part of N MRZs instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue "+
 			"with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys), or verify N cases of each kind instead of 50 "+
 			"drawn ones and all people and specimens (decisions) or 24 (chips), or simulate N people instead of all (challenge), or "+
-			"compare N pictures of each data set instead of 100 (fp16)")
+			"compare N pictures of each data set instead of 100 (fp16), or make N verifications instead of 1,000 (gpu)")
 	fs.Uint64Var(&f.seed, "seed", 0,
 		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")

@@ -209,7 +209,7 @@ func TestUsage(t *testing.T) {
 		code int
 	}{
 		{"", 2}, {"guess", 2}, {"accuracy --only noses", 2}, {"accuracy --only faces --doc page.md", 2}, {"accuracy extra", 2}, {"speed --unknown", 2},
-		{"decisions --rows -1", 2}, {"decisions --release absent", 2},
+		{"decisions --rows -1", 2}, {"decisions --release absent", 2}, {"gpu --rows -1", 2}, {"gpu", 1},
 		{"help", 0}, {"--help", 0}, {"accuracy --help", 0},
 	} {
 		var out, errOut bytes.Buffer

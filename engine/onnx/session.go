@@ -70,6 +70,9 @@ func (s *Session) warmOn(c *gpu) error {
 	return c.arrange()
 }
 
+// DeclaredGPUShapes returns the shapes in which the model may run on a GPU. The caller must not change them.
+func (s *Session) DeclaredGPUShapes() []Shape { return s.gpuShapes }
+
 // GPUShapes returns the shapes in which the model is ready to run on a device.
 func (s *Session) GPUShapes(device string) (ready []Shape) {
 	s.queuesMu.Lock()

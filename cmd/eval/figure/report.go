@@ -64,6 +64,16 @@ func (r *Report) Value(name string) (v float64, ok bool) {
 	return f.value, f.status == measured
 }
 
+// Missed returns the names of the measured figures that miss their goals.
+func (r *Report) Missed() (names []string) {
+	for _, f := range r.figures {
+		if f.status == measured && !f.met() {
+			names = append(names, f.name)
+		}
+	}
+	return names
+}
+
 // SkipFigure marks one figure as not measurable.
 func (r *Report) SkipFigure(name, because string) {
 	f := r.find(name)

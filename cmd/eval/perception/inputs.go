@@ -40,7 +40,7 @@ func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 	if err != nil {
 		return nil, err
 	}
-	head, err := portrait(ctx, e, holder)
+	head, err := Portrait(ctx, e, holder)
 	if err != nil {
 		return nil, err
 	}
@@ -105,8 +105,8 @@ func Sample(ctx context.Context, name string) (*picture.Picture, error) {
 	return engine.Decode(ctx, b)
 }
 
-// portrait crops the head and shoulders, as in a passport.
-func portrait(ctx context.Context, e *engine.Engine, p *picture.Picture) (*picture.Picture, error) {
+// Portrait crops the head and shoulders, as in a passport.
+func Portrait(ctx context.Context, e *engine.Engine, p *picture.Picture) (*picture.Picture, error) {
 	found, err := e.Faces.Detect(ctx, p)
 	if err != nil {
 		return nil, err

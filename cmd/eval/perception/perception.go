@@ -14,10 +14,6 @@ func Packs() ([]*pack.Pack, error) { return pack.OpenBuiltin(gatehouse.DefaultPa
 
 // Open opens the engine with the embedded files and loads all models. If workers is 0, there is one per core.
 func Open(workers int) (*engine.Engine, error) {
-	packs, err := Packs()
-	if err != nil {
-		return nil, err
-	}
 	c := onnx.Config{Workers: workers}
 	for _, l := range []struct {
 		asset gatehouse.Asset
@@ -33,6 +29,15 @@ func Open(workers int) (*engine.Engine, error) {
 		} else {
 			c.Support = append(c.Support, lib)
 		}
+	}
+	return OpenWith(c)
+}
+
+// OpenWith is like Open, with the caller's libraries and devices.
+func OpenWith(c onnx.Config) (*engine.Engine, error) {
+	packs, err := Packs()
+	if err != nil {
+		return nil, err
 	}
 	e, err := engine.Open(engine.Config{Runtime: c, Pack: packs[0], Decoders: gatehouse.Library})
 	if err != nil {

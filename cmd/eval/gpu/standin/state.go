@@ -21,11 +21,11 @@ const (
 
 // Counts is what the libraries have counted. It has the layout of struct state in src/standin.h.
 type Counts struct {
-	Fault       Fault
-	Plans       int64 // cuDNN execution plans built
-	Executions  int64 // runs of such plans
-	Allocations int64 // of device memory
-	Used, Peak  int64 // bytes of device memory
+	Fault      Fault
+	Plans      int64 // cuDNN execution plans built
+	Executions int64 // runs of such plans
+	Handles    int64 // cuBLAS and cuDNN handles created
+	Used, Peak int64 // bytes of device memory
 }
 
 // State is the file that the libraries share with their observer.

@@ -18,7 +18,6 @@ struct descriptor {
 	int type;
 };
 
-CREATES(cudnnCreate)
 CREATES(cudnnCreateActivationDescriptor)
 CREATES(cudnnCreateConvolutionDescriptor)
 CREATES(cudnnCreateDropoutDescriptor)
@@ -29,6 +28,12 @@ CREATES(cudnnCreateRNNDataDescriptor)
 CREATES(cudnnCreateRNNDescriptor)
 CREATES(cudnnCreateReduceTensorDescriptor)
 CREATES(cudnnCreateTensorDescriptor)
+
+int cudnnCreate(void **handle) {
+	standin->handles++;
+	*handle = standin;
+	return SUCCESS;
+}
 
 size_t cudnnGetVersion(void) { return 92900; }
 

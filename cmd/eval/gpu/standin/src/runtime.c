@@ -43,7 +43,6 @@ CREATES(cudaStreamCreate)
 CREATES(cudaStreamCreateWithFlags)
 CREATES(cudaEventCreate)
 CREATES(cudaEventCreateWithFlags)
-CREATES(cublasCreate_v2)
 CREATES(cublasLtCreate)
 
 int cudaSetDevice(int device) { return device == 0 ? SUCCESS : INVALID_DEVICE; }
@@ -77,7 +76,6 @@ int cudaMalloc(void **memory, size_t size) {
 		abort();
 	*(size_t *)header = size;
 	*memory = header + PAGE;
-	standin->allocations++;
 	for (int64_t peak = standin->peak; peak < used && !atomic_compare_exchange_weak(&standin->peak, &peak, used);) {
 	}
 	return SUCCESS;
@@ -125,6 +123,12 @@ int cudaLaunchHostFunc(void *stream, void (*function)(void *), void *argument) {
 
 int cudaStreamIsCapturing(void *stream, int *status) {
 	*status = 0;
+	return SUCCESS;
+}
+
+int cublasCreate_v2(void **handle) {
+	standin->handles++;
+	*handle = standin;
 	return SUCCESS;
 }
 

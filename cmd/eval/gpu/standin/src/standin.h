@@ -17,7 +17,7 @@ struct state {
 	_Atomic int64_t fault;       // the CUDA error that copies from the device return; set from outside
 	_Atomic int64_t plans;       // cuDNN execution plans built
 	_Atomic int64_t executions;  // runs of such plans
-	_Atomic int64_t allocations; // successful calls of cudaMalloc
+	_Atomic int64_t handles;     // cuBLAS and cuDNN handles created, each of which takes memory on a real GPU
 	_Atomic int64_t used, peak;  // bytes of device memory
 };
 

@@ -1,0 +1,251 @@
+package gpu
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/eval/gpu/standin"
+	"gatehouse/engine"
+	"gatehouse/engine/onnx"
+)
+
+const (
+	mebibyte = 1 << 20
+	// crowd is the concurrency from which each batch takes crowdLatency, so that the larger batches form.
+	crowd, crowdLatency = 8, 250 * time.Millisecond
+	// freeingTime bounds the wait for a failed device's memory, which is freed in the background.
+	freeingTime = time.Minute
+)
+
+// check holds the parts of one run.
+type check struct {
+	report *figure.Report
+	engine *engine.Engine
+	device *observedDevice
+	state  *standin.State
+	studio *studio
+	rules  *ruleset.Rules
+
+	withMRZ, readRight atomic.Int64 // verifications
+}
+
+func (c *check) run(ctx context.Context, count int) (err error) {
+	warm, err := c.state.Counts()
+	if err != nil {
+		return err
+	}
+	status := c.engine.Devices()[0]
+	if status.Health == nil || status.Problem != "" {
+		return fmt.Errorf("%s does not work after the warm-up: %+v", status.Name, status)
+	}
+	c.report.Declare(
+		figure.Info("gpu_verifications", "verifications", 0),
+		figure.Goal("gpu_mrz_read_right", "%", 1, ">=", 90), // the later models run only if the results are real
+		figure.Goal("gpu_models_never_run", "models", 0, "<=", 0),
+		figure.Goal("gpu_failures", "failures", 0, "<=", 0),
+		figure.Info("gpu_plans_in_warm_up", "plans", 0),
+		figure.Goal("gpu_plans_after_warm_up", "plans", 0, "<=", 0),
+		figure.Goal("gpu_plans_with_varying_shapes", "plans", 0, ">=", 1),
+		figure.Goal("gpu_handles_after_warm_up", "handles", 0, "<=", 0),
+		figure.Goal("gpu_memory_growth", "bytes", 0, "<=", 0),
+		figure.Goal("gpu_memory_peak", "MiB", 0, "<=", float64(status.MemoryLimit/mebibyte)),
+		figure.Goal("gpu_memory_reserved_of_t4", "%", 1, "<=", 50),
+		figure.Goal("gpu_memory_after_failure", "bytes", 0, "<=", 0),
+	)
+	c.report.Measure("gpu_plans_in_warm_up", float64(warm.Plans))
+	c.report.Measure("gpu_memory_reserved_of_t4", 100*float64(status.MemoryReserved)/float64(status.Health.Memory))
+	if c.rules, err = ruleset.Default(); err != nil {
+		return err
+	}
+	if c.studio, err = newStudio(ctx, c.engine); err != nil {
+		return err
+	}
+	if err := c.measureLoad(ctx, count, warm); err != nil {
+		return err
+	}
+	if err := c.measureVaryingShapes(); err != nil {
+		return err
+	}
+	if err := c.measureFailure(ctx); err != nil {
+		return err
+	}
+	if missed := c.report.Missed(); len(missed) > 0 {
+		return fmt.Errorf("goals missed: %s", strings.Join(missed, ", "))
+	}
+	return nil
+}
+
+// measureLoad makes the verifications in waves of varying concurrency, and compares the counts with those after
+// the warm-up.
+func (c *check) measureLoad(ctx context.Context, count int, warm standin.Counts) error {
+	c.device.takeBatches()
+	waves := []int{1, 2, c.engine.Workers(), 3, 1, crowd, 5, 12}
+	most := warm.Used
+	now := warm
+	for done, wave := 0, 0; done < count; wave++ {
+		size := min(waves[wave%len(waves)], count-done)
+		err := c.verifyAtOnce(ctx, done, size)
+		if err != nil {
+			return err
+		}
+		if now, err = c.state.Counts(); err != nil {
+			return err
+		}
+		done, most = done+size, max(most, now.Used)
+		if wave%len(waves) == len(waves)-1 {
+			fmt.Fprintf(c.report.Progress, "%d of %d verifications: %d new plans, %d MiB\n", done, count, now.Plans-warm.Plans, now.Used/mebibyte)
+		}
+	}
+	if now.Executions == warm.Executions {
+		return errors.New("no convolution reached cuDNN, so the counts would mean nothing")
+	}
+	if now.Peak > warm.Peak { // between two samples
+		most = now.Peak
+	}
+	c.report.Measure("gpu_verifications", float64(count))
+	c.report.Measure("gpu_mrz_read_right", 100*float64(c.readRight.Load())/float64(c.withMRZ.Load()))
+	c.report.Measure("gpu_models_never_run", float64(c.tabulateModels()))
+	c.report.Measure("gpu_failures", float64(c.engine.Devices()[0].Failures))
+	c.report.Measure("gpu_plans_after_warm_up", float64(now.Plans-warm.Plans))
+	c.report.Measure("gpu_handles_after_warm_up", float64(now.Handles-warm.Handles))
+	c.report.Measure("gpu_memory_growth", float64(most-warm.Used))
+	c.report.Measure("gpu_memory_peak", float64(now.Peak)/mebibyte)
+	return nil
+}
+
+// verifyAtOnce draws count cases, beginning with the number first, and then verifies them concurrently.
+func (c *check) verifyAtOnce(ctx context.Context, first, count int) error {
+	c.device.latency.Store(0)
+	if count >= crowd {
+		c.device.latency.Store(int64(crowdLatency))
+	}
+	errs := make([]error, count)
+	var drawn, verified sync.WaitGroup
+	drawn.Add(count)
+	for i := range count {
+		verified.Go(func() {
+			v, err := c.studio.draw(first + i)
+			drawn.Done()
+			drawn.Wait()
+			if err == nil {
+				err = c.verify(ctx, v)
+			}
+			if err != nil {
+				errs[i] = fmt.Errorf("case %d: %w", first+i, err)
+			}
+		})
+	}
+	verified.Wait()
+	return errors.Join(errs...)
+}
+
+func (c *check) verify(ctx context.Context, v verification) error {
+	result, err := measurement.New(c.engine, c.rules, time.Now).WithSpecimenWaiver().Verify(ctx, v.evidence)
+	if err != nil || len(v.lines) == 0 {
+		return err
+	}
+	c.withMRZ.Add(1)
+	if d := result.Document; d != nil && d.MRZ != nil && slices.Equal(d.MRZ.Lines, v.lines) {
+		c.readRight.Add(1)
+	}
+	return nil
+}
+
+// tabulateModels prints where each model ran. It returns the number of models that have shapes for a GPU, and
+// did not run there.
+func (c *check) tabulateModels() (neverRun int) {
+	batches := c.device.takeBatches()
+	t := figure.Table{
+		Title: "Batches through the CUDA provider, after the warm-up",
+		Head:  []string{"model", "inferences in all", "shape", "batches"},
+		Note:  "The stand-in reports no workspace, context or handles, so a real GPU holds more memory.",
+	}
+	for _, n := range c.engine.Networks() {
+		name, ready, total := n.Model.Name, n.GPUShapes(c.device.Name()), 0
+		runs, _ := n.InferenceStats()
+		if len(n.DeclaredGPUShapes()) == 0 {
+			t.Add(name, fmt.Sprint(runs), "CPU only", "-")
+			continue
+		}
+		model := []string{name, fmt.Sprint(runs)}
+		for _, shape := range n.DeclaredGPUShapes() {
+			id := networkOf(name, shape)
+			total += batches[id]
+			count := "not loaded"
+			if slices.ContainsFunc(ready, func(s onnx.Shape) bool { return slices.Equal(s, shape) }) {
+				count = fmt.Sprint(batches[id])
+			}
+			t.Add(model[0], model[1], id.shape, count)
+			model = []string{"", ""}
+		}
+		if total == 0 {
+			neverRun++
+		}
+	}
+	c.report.Table(t)
+	return neverRun
+}
+
+// measureVaryingShapes shows that the count of plans can rise. It gives one network two batch sizes in turn, which
+// the engine never does, and counts the plans that the provider builds when a known size returns.
+func (c *check) measureVaryingShapes() (err error) {
+	networks := c.engine.Networks()
+	i := slices.IndexFunc(networks, func(n *onnx.Network) bool { return n.Model.Input.Batch == 0 && len(n.DeclaredGPUShapes()) > 0 })
+	if i < 0 {
+		return errors.New("no model of the pack takes batches of several sizes on a GPU")
+	}
+	m, shape := networks[i].Model, slices.Clone(networks[i].DeclaredGPUShapes()[0])
+	loaded, err := c.device.CUDA.Load(onnx.NetworkSpec{Name: m.Name, Model: c.engine.Pack().Bytes(m), Input: m.Input.Name, Outputs: m.Outputs,
+		Shape: shape, MemoryLimit: c.engine.Devices()[0].MemoryLimit})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, loaded.Close()) }()
+	var before, after standin.Counts
+	for _, shape[0] = range []int64{1, 2, 1} {
+		before = after
+		if _, err := loaded.Run(shape, make([]float32, shape.Values())); err != nil {
+			return err
+		}
+		if after, err = c.state.Counts(); err != nil {
+			return err
+		}
+	}
+	c.report.Measure("gpu_plans_with_varying_shapes", float64(after.Plans-before.Plans))
+	return nil
+}
+
+// measureFailure lets the device fail under concurrent verifications, which must all finish, and waits for its
+// memory to be freed.
+func (c *check) measureFailure(ctx context.Context) error {
+	failures := c.engine.Devices()[0].Failures
+	if err := c.state.Inject(standin.OutOfMemory); err != nil {
+		return err
+	}
+	if err := c.verifyAtOnce(ctx, 0, int(kinds)); err != nil {
+		return fmt.Errorf("with a failing device: %w", err)
+	}
+	if c.engine.Devices()[0].Failures == failures {
+		return errors.New("the engine did not notice the injected failure")
+	}
+	for deadline := time.Now().Add(freeingTime); ctx.Err() == nil; time.Sleep(50 * time.Millisecond) {
+		now, err := c.state.Counts()
+		if err != nil {
+			return err
+		}
+		if now.Used == 0 || time.Now().After(deadline) {
+			c.report.Measure("gpu_memory_after_failure", float64(now.Used))
+			return nil
+		}
+	}
+	return ctx.Err()
+}
