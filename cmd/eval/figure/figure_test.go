@@ -78,3 +78,14 @@ func TestTable(t *testing.T) {
 		t.Errorf("markdown\n%s, want\n%s", got, want)
 	}
 }
+
+func TestMissedNamesOnlyMeasuredFiguresThatMissTheirGoals(t *testing.T) {
+	var r Report
+	r.Declare(Goal("met", "ms", 0, "<=", 1), Goal("missed", "ms", 0, "<=", 1), Goal("pending", "ms", 0, ">=", 1), Info("info", "ms", 0))
+	r.Measure("met", 1)
+	r.Measure("missed", 2)
+	r.Measure("info", 2)
+	if got := strings.Join(r.Missed(), " "); got != "missed" {
+		t.Errorf("Missed = %q", got)
+	}
+}
