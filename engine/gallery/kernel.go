@@ -49,14 +49,20 @@ func (k *kernel) dot(rows []uintptr, codes []int8, out []int32) {
 	k.dots(&rows[0], len(rows), len(codes), &codes[0], &out[0])
 }
 
-// mayReachThreshold reports whether one row may reach the threshold. Every kernel uses this order of
-// operations, and the conversions stop Go from fusing them.
+// mayReachThreshold reports whether one row may reach the threshold.
 func (b *bound) mayReachThreshold(sum int32, scale, rough float32) bool {
+	_, high := b.estimate(sum, scale, rough)
+	return high >= b.threshold
+}
+
+// estimate returns a row's similarity according to the sketch, and the value to compare with the threshold.
+// Every kernel uses this order of operations, and the conversions stop Go from fusing them.
+func (b *bound) estimate(sum int32, scale, rough float32) (likely, high float32) {
 	t := float32(float32(sum) - b.centre)
 	t = float32(t * b.step)
 	t = float32(t * scale)
 	e := float32(rough * b.reach)
-	return float32(t+e) >= b.threshold
+	return t, float32(t + e)
 }
 
 // Kernels returns the names of the kernels that this CPU supports, fastest first. The last is Portable.

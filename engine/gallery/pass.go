@@ -3,6 +3,7 @@ package gallery
 import (
 	"math"
 	"math/bits"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -155,7 +156,8 @@ func (g *Gallery) runTasks(tasks []scanTask, targets []*scanTarget) []*scanWorke
 	groups := g.packProbeGroups(targets)
 	var group sync.WaitGroup
 	for i := range workers {
-		w := &scanWorker{Gallery: g, targets: targets, groups: groups, heaps: make([]boundHeap, len(targets)), hits: make([][]hit, len(targets))}
+		w := &scanWorker{Gallery: g, targets: targets, groups: groups, heaps: make([]boundHeap, len(targets)),
+			hits: make([][]hit, len(targets)), deferred: make([][]hit, len(targets))}
 		workers[i] = w
 		work := func() {
 			w.scratch, _ = g.scratchPool.Get().(*scratch)
@@ -166,9 +168,12 @@ func (g *Gallery) runTasks(tasks []scanTask, targets []*scanTarget) []*scanWorke
 			for {
 				n := int(next.Add(1)) - 1
 				if n >= len(tasks) || w.isCancelled() {
-					return
+					break
 				}
 				w.runTask(tasks[n])
+			}
+			for target := range targets {
+				w.settleDeferred(target)
 			}
 		}
 		if i < len(workers)-1 {
@@ -207,6 +212,9 @@ type scanWorker struct {
 	groups  [][]int8
 	heaps   []boundHeap
 	hits    [][]hit
+	// deferred holds rows that the sketch cannot rule out yet, but that are probably below the floor. Their
+	// high is the value that bound.estimate returns.
+	deferred [][]hit
 }
 
 // scratch holds a kernel's output for one task.
@@ -261,37 +269,93 @@ type probeSlot struct{ at, width int }
 
 func (c probeSlot) index(block int) int { return block*c.width + c.at }
 
-// refineHits refines the rows selected by a kernel's masks, using their full codes.
+const (
+	// deferredPerBlock is the most rows of a block that are deferred. For more, reading the block's low nibbles
+	// is cheaper than reading their floats.
+	deferredPerBlock = 3
+	// maxDeferred is the number of deferred rows per worker and probe at which they are settled during the scan.
+	maxDeferred = 8192
+)
+
+// refineHits defers the rows selected by a kernel's masks, or refines them using their full codes.
 func (w *scanWorker) refineHits(t scanTask, target int, c probeSlot) {
 	first, blocks := t.blocks()
-	q, s, heap := w.targets[target], t.segment, &w.heaps[target]
-	floor := q.loadFloor()
+	q, s := w.targets[target], t.segment
 	for b := range blocks {
 		mask := w.masks[c.index(b)]
 		if mask == 0 {
 			continue
 		}
+		start := (first + b) * lanes
+		mask &= uint16(1<<min(lanes, t.to-start) - 1<<max(0, t.from-start)) // only the task's rows
 		sums := w.sums[c.index(b)*lanes:][:lanes]
+		if w.deferRows(target, &w.bounds[c.at], s, start, mask, sums) {
+			continue
+		}
 		w.kernel.completeSums(s, first+b, q.lines, sums)
 		for ; mask != 0; mask &= mask - 1 {
 			lane := bits.TrailingZeros16(mask)
-			row := (first+b)*lanes + lane
+			row := start + lane
 			low, high := q.similarityBounds(sums[lane], s.scales[row], s.fine[row])
-			if high < floor || row < t.from || row >= t.to || !s.isLive(row) || s.numbers[row] <= q.query.Since {
-				continue
-			}
-			if q.query.Skip != nil && q.query.Skip(s.numbers[row]) {
-				continue
-			}
-			w.hits[target] = append(w.hits[target], hit{s, uint32(row), high})
-			if least, full := heap.add(clampLowerBound(low), q.query.K); full && least > floor {
-				floor = least
-				q.raiseFloor(least)
-			}
+			w.addHit(target, hit{s, uint32(row), high}, low)
 		}
+	}
+	if len(w.deferred[target]) >= maxDeferred {
+		w.settleDeferred(target)
 	}
 	if len(w.hits[target]) > 4*MaxK {
 		w.hits[target] = w.hitsAboveFloor(target)
+	}
+}
+
+// deferRows defers the masked rows of the block that begins at row start, unless they are many or one is likely
+// to raise the floor. The floor rises during the scan, so most deferred rows are never read again.
+func (w *scanWorker) deferRows(target int, b *bound, s *segment, start int, mask uint16, sums []int32) bool {
+	if bits.OnesCount16(mask) > deferredPerBlock {
+		return false
+	}
+	deferred, floor := w.deferred[target], w.targets[target].loadFloor()
+	for ; mask != 0; mask &= mask - 1 {
+		lane := bits.TrailingZeros16(mask)
+		likely, high := b.estimate(sums[lane], s.scales[start+lane], s.rough[start+lane])
+		if likely >= floor {
+			return false
+		}
+		deferred = append(deferred, hit{s, uint32(start + lane), high})
+	}
+	w.deferred[target] = deferred
+	return true
+}
+
+// settleDeferred compares the deferred rows that the current floor does not rule out, using their floats.
+func (w *scanWorker) settleDeferred(target int) {
+	const ahead = 4 // rows that are loaded while one is compared
+	q := w.targets[target]
+	threshold := q.bound(q.loadFloor()).threshold
+	rows := slices.DeleteFunc(w.deferred[target], func(h hit) bool { return h.high < threshold })
+	for i, h := range rows {
+		if i+ahead < len(rows) {
+			next := rows[i+ahead]
+			prefetch(&next.segment.row(int(next.row))[0], w.dimension)
+		}
+		similarity := float32(dot(h.segment.row(int(h.row)), q.vector))
+		w.addHit(target, hit{h.segment, h.row, similarity + slack}, similarity-slack)
+	}
+	w.deferred[target] = rows[:0]
+}
+
+// addHit keeps a row whose similarity is at least low if it may belong to the result, and raises the floor.
+func (w *scanWorker) addHit(target int, h hit, low float32) {
+	q, s := w.targets[target], h.segment
+	if h.high < q.loadFloor() || !s.isLive(int(h.row)) || s.numbers[h.row] <= q.query.Since {
+		return
+	}
+	if q.query.Skip != nil && q.query.Skip(s.numbers[h.row]) {
+		return
+	}
+	w.hits[target] = append(w.hits[target], h)
+	if least, full := w.heaps[target].add(clampLowerBound(low), q.query.K); full {
+		q.raiseFloor(least)
 	}
 }
 

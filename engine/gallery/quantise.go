@@ -37,31 +37,47 @@ const quantisationSteps = 127
 func quantise(code []byte, v []float32) (scale, fine, rough float32) {
 	scale = maxAbs(v) / quantisationSteps
 	inverse := 1 / scale
-	below := [16]float32{-7.5, -6.5, -5.5, -4.5, -3.5, -2.5, -1.5, -0.5, 0.5, 1.5, 2.5, 3.5, 4.5, 5.5, 6.5, 7.5}
 	var fs, rs float64
-	for len(v) > 0 { // short sums keep float32 exact enough
-		n := min(len(v), 64)
-		part, out := v[:n], code[:n]
-		var f, r float32
-		for i, x := range part {
-			t := x*inverse + zeroCode
-			u := int32(t + 0.5)
-			out[i] = byte(u)
-			d := t - float32(u)
-			e := d + below[u&15]
-			f += d * d
-			r += e * e
+	for len(v) > 0 { // sums of at most sixty-four terms keep float32 exact enough
+		var f, r [8]float32
+		n := vectorPrefix(min(len(v), 64*len(f)))
+		if n > 0 {
+			encodeVector(&code[:n][0], &v[0], n, inverse, &f, &r)
+		} else {
+			n = min(len(v), 64)
+			f[0], r[0] = encodeValues(code, v[:n], inverse)
 		}
-		fs, rs = fs+float64(f), rs+float64(r)
+		for i := range f {
+			fs, rs = fs+float64(f[i]), rs+float64(r[i])
+		}
 		v, code = v[n:], code[n:]
 	}
 	return scale, errorUpperBound(fs, scale), errorUpperBound(rs, scale)
 }
 
+// encodeValues writes the codes of v, and returns the sums of the squared errors, in steps, against the codes
+// and against the sketch.
+func encodeValues(code []byte, v []float32, inverse float32) (fine, rough float32) {
+	for i, x := range v {
+		t := float32(x*inverse) + zeroCode // the conversion stops Go from fusing, as encodeVector does not
+		u := int32(t + 0.5)
+		code[i] = byte(u)
+		d := t - float32(u)
+		e := d + (float32(u&15) - cellCentre)
+		fine += d * d
+		rough += e * e
+	}
+	return fine, rough
+}
+
 // maxAbs returns the largest absolute value. Positive floats sort in the same order as their bits.
 func maxAbs(v []float32) float32 {
 	var most uint32
-	for _, x := range v {
+	n := vectorPrefix(len(v))
+	if n > 0 {
+		most = maxAbsBits(&v[0], n)
+	}
+	for _, x := range v[n:] {
 		most = max(most, math.Float32bits(x)&^(1<<31))
 	}
 	return math.Float32frombits(most)
@@ -78,20 +94,12 @@ func errorUpperBound(squares float64, scale float32) float32 {
 func dot(a, b []float32) float64 {
 	var s [8]float64
 	b = b[:len(a)]
-	i := 0
-	for ; i+8 <= len(a); i += 8 {
-		x, y := a[i:i+8:i+8], b[i:i+8:i+8]
-		s[0] += float64(x[0]) * float64(y[0])
-		s[1] += float64(x[1]) * float64(y[1])
-		s[2] += float64(x[2]) * float64(y[2])
-		s[3] += float64(x[3]) * float64(y[3])
-		s[4] += float64(x[4]) * float64(y[4])
-		s[5] += float64(x[5]) * float64(y[5])
-		s[6] += float64(x[6]) * float64(y[6])
-		s[7] += float64(x[7]) * float64(y[7])
+	n := vectorPrefix(len(a))
+	if n > 0 {
+		sumProducts(&a[0], &b[0], n, &s)
 	}
-	for j := i; j < len(a); j++ {
-		s[j-i] += float64(a[j]) * float64(b[j])
+	for i := n; i < len(a); i++ {
+		s[i%8] += float64(a[i]) * float64(b[i])
 	}
 	return ((s[0] + s[1]) + (s[2] + s[3])) + ((s[4] + s[5]) + (s[6] + s[7]))
 }

@@ -1,6 +1,7 @@
 package gallery
 
 import (
+	"encoding/binary"
 	"sort"
 	"sync/atomic"
 	"unsafe"
@@ -160,12 +161,11 @@ func (s *segment) put(i int, number uint64, v []float32) {
 	}
 	at := i/lanes*s.blockSize() + i%lanes*4
 	for g := range s.groups {
-		high, low := s.sketch[at+g*lineSize:][:4], s.lowNibbles[at+g*lineSize:][:4]
-		part := code[g*groupSize:][:groupSize]
-		for b := range high {
-			high[b] = part[b]>>4 | part[b+4]&0xf0
-			low[b] = part[b]&15 | part[b+4]<<4
-		}
+		const low = 0x0f0f0f0f
+		part := binary.LittleEndian.Uint64(code[g*groupSize:])
+		first, second := uint32(part), uint32(part>>32)
+		binary.LittleEndian.PutUint32(s.sketch[at+g*lineSize:], first>>4&low|second&^low)
+		binary.LittleEndian.PutUint32(s.lowNibbles[at+g*lineSize:], first&low|second&low<<4)
 	}
 	if s.codeMemory != nil {
 		copy(s.codes[i*s.stride:], code)

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"unsafe"
@@ -114,6 +115,17 @@ func littleEndianBytes(v []float32) []byte {
 		b = binary.LittleEndian.AppendUint32(b, math.Float32bits(x))
 	}
 	return b
+}
+
+// decodeFloats fills v from the little-endian values at the start of b.
+func decodeFloats(v []float32, b []byte) {
+	if isHostLittleEndian() {
+		copy(littleEndianBytes(v), b[:4*len(v)])
+		return
+	}
+	for i := range v {
+		v[i] = math.Float32frombits(binary.LittleEndian.Uint32(b[4*i:]))
+	}
 }
 
 func isHostLittleEndian() bool { return binary.NativeEndian.Uint16([]byte{1, 0}) == 1 }
@@ -272,14 +284,9 @@ func (l *snapshotLoader) readChunk(i int, buffer []byte) error {
 			return fmt.Errorf("%w: chunk %d is out of order", ErrSnapshot, i)
 		}
 		l.chunks[i][1] = number
-		any := uint32(0)
-		for k := range v {
-			x := binary.LittleEndian.Uint32(vectors[4*(j*l.dimension+k):])
-			v[k] = math.Float32frombits(x)
-			any |= x
-		}
+		decodeFloats(v, vectors[4*j*l.dimension:])
 		s := l.segments[at]
-		if any == 0 { // the template was removed while the snapshot was being written
+		if !slices.ContainsFunc(v, func(x float32) bool { return math.Float32bits(x) != 0 }) { // removed while the snapshot was being written
 			s.numbers[row] = number
 			s.wipe(row)
 		} else {
