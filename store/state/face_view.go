@@ -3,6 +3,8 @@ package state
 import (
 	"encoding/binary"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/command"
 )
 
@@ -35,13 +37,14 @@ func (v *View) Applicants(tenant string, after uint64, limit int) ([]NumberedEnr
 func (v *View) listEnrolments(of table, tenant string, after uint64, limit int) ([]NumberedEnrolment, error) {
 	var all []NumberedEnrolment
 	var err error
-	v.scanAfterIndex(of, tenant, after, func(k []byte, index uint64) bool {
+	v.scanAfterIndex(of, tenant, after, func(k, row []byte, index uint64) bool {
 		if _, ok := parseKeyNumber(k, len(tenant)+1); !ok {
 			err = corruptRowError(of, k, errNoEntryIndex)
 			return false
 		}
-		var e *command.Enrolment
-		if e, err = load[command.Enrolment](v, of, k); err != nil {
+		e := new(command.Enrolment)
+		if err = proto.Unmarshal(row, e); err != nil {
+			err = corruptRowError(of, k, err)
 			return false
 		}
 		all = append(all, NumberedEnrolment{index, e})
@@ -55,7 +58,7 @@ func (v *View) listEnrolments(of table, tenant string, after uint64, limit int) 
 func (v *View) Removals(tenant string, after uint64, limit int) ([]Removal, error) {
 	var all []Removal
 	var err error
-	v.scanAfterIndex(removals, tenant, after, func(k []byte, index uint64) bool {
+	v.scanAfterIndex(removals, tenant, after, func(k, _ []byte, index uint64) bool {
 		if n := len(all); n >= limit && n > 0 && all[n-1].Index != index {
 			return false
 		}
@@ -76,18 +79,18 @@ func (v *View) Removals(tenant string, after uint64, limit int) ([]Removal, erro
 
 // scanAfterIndex calls do for a tenant's rows whose keys begin with an entry index greater than after. A key
 // too short for an index is passed with index 0.
-func (v *View) scanAfterIndex(t table, tenant string, after uint64, do func(k []byte, index uint64) bool) {
+func (v *View) scanAfterIndex(t table, tenant string, after uint64, do func(k, row []byte, index uint64) bool) {
 	if after+1 == 0 {
 		return
 	}
 	prefix := tenantPrefix(tenant)
 	from := append(tenantPrefix(tenant), uint64Key(after+1)...)
-	v.scan(t, prefix, from, func(k, _ []byte) bool {
+	v.scan(t, prefix, from, func(k, row []byte) bool {
 		var index uint64
 		if at := k[len(prefix):]; len(at) >= 8 {
 			index = binary.BigEndian.Uint64(at)
 		}
-		return do(k, index)
+		return do(k, row, index)
 	})
 }
 

@@ -39,12 +39,13 @@ func (k *Manager) hashEnrolments(ctx context.Context, t *modelGalleries, index u
 	}
 	slices.SortFunc(gone, func(a, b state.Removal) int { return cmp.Compare(a.Enrolled, b.Enrolled) })
 	sum := sha256.New()
+	var b []byte
 	add := func(number uint64, list, id, model, second string) {
 		if model == t.model || second == t.model {
 			model = t.model
 			c.perList[listIndex(list)]++
 		}
-		b := binary.BigEndian.AppendUint64(nil, number)
+		b = binary.BigEndian.AppendUint64(b[:0], number)
 		for _, p := range []string{list, id, model} {
 			b = append(append(b, p...), 0)
 		}

@@ -195,18 +195,9 @@ func (k *Manager) writeSnapshotFile(ctx context.Context, g *gallery.Gallery, h *
 }
 
 // tenantKey unwraps a tenant's key.
-func (k *Manager) tenantKey(tenant string) (*keys.Tenant, error) {
-	var wrapped []byte
-	if err := k.State.View(func(v *state.View) error {
-		row, err := v.Tenant(tenant)
-		if err == nil {
-			wrapped = row.Key
-		}
-		return err
-	}); err != nil {
-		return nil, err
-	}
-	return k.Keys.Tenant(tenant, wrapped)
+func (k *Manager) tenantKey(tenant string) (key *keys.Tenant, err error) {
+	err = k.State.View(func(v *state.View) (err error) { key, err = k.unwrapTenantKey(v, tenant); return err })
+	return key, err
 }
 
 // snapshotHeader returns the unverified header of a tenant's snapshot, which is empty if there is none.

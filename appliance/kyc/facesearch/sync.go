@@ -3,7 +3,6 @@ package facesearch
 import (
 	"errors"
 	"fmt"
-	"sync"
 
 	"gatehouse/engine/gallery"
 	"gatehouse/store/command"
@@ -125,23 +124,7 @@ func (k *Manager) applyRemovals(t *modelGalleries, removed []state.Removal) erro
 
 // enrol decrypts templates in parallel and adds them in order. If progress is not nil, it is called for each.
 func (k *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, progress func()) error {
-	vectors, errs := make([][]float32, len(enrolled)), make([]error, len(enrolled))
-	open := func(i int) { vectors[i], errs[i] = k.decryptTemplate(t, enrolled[i]) }
-	if len(enrolled) < 8 {
-		for i := range enrolled {
-			open(i)
-		}
-	} else {
-		var group sync.WaitGroup
-		for w := range k.Workers {
-			group.Go(func() {
-				for i := w; i < len(enrolled); i += k.Workers {
-					open(i)
-				}
-			})
-		}
-		group.Wait()
-	}
+	vectors, errs := k.decryptTemplates(t, enrolled)
 	for i, e := range enrolled {
 		switch v := vectors[i]; {
 		case errors.Is(errs[i], errRemoved): // its removal comes next
@@ -178,45 +161,4 @@ func (k *Manager) enrol(t *modelGalleries, enrolled []state.NumberedEnrolment, p
 		}
 	}
 	return nil
-}
-
-// decryptTemplate decrypts a face's template by t's model. It returns nil if the face has none, and errRemoved if the
-// face is no longer enrolled.
-func (k *Manager) decryptTemplate(t *modelGalleries, e state.NumberedEnrolment) ([]float32, error) {
-	if !state.HasModel(e.Enrolment, t.model) {
-		return nil, nil
-	}
-	tenant := t.id
-	var row *command.Template
-	var u *keys.Subject
-	err := k.State.View(func(v *state.View) (err error) {
-		if _, err := v.Enrolment(tenant, e.Index); errors.Is(err, state.ErrNotFound) {
-			return errRemoved
-		}
-		if row, err = v.Template(tenant, e.Id); err != nil {
-			return err
-		}
-		person, err := v.Subject(tenant, e.Subject)
-		if err != nil {
-			return err
-		}
-		if person.ErasedNs != 0 {
-			return keys.ErrErased
-		}
-		of, err := v.Tenant(tenant)
-		if err != nil {
-			return err
-		}
-		key, err := k.Keys.Tenant(tenant, of.Key)
-		if err != nil {
-			return err
-		}
-		u, err = key.Subject(e.Subject, person.Key)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	opened, err := OpenTemplate(u, row, t.model, t.dimension)
-	return opened.Vector, err
 }
