@@ -155,6 +155,7 @@ type flags struct {
 	rows     int
 	seed     uint64
 	long     bool
+	native   bool
 	release  string
 	failures string
 	cluster  cluster.Options
@@ -190,7 +191,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		},
 		"gpu": func(ctx context.Context, r *figure.Report) error { return gpu.Run(ctx, r, f.rows) },
 		"gallery": func(ctx context.Context, r *figure.Report) error {
-			return gallery.Run(ctx, r, gallery.Options{Only: f.only, Rows: f.rows, Long: f.long, Quick: f.quick})
+			return gallery.Run(ctx, r, gallery.Options{Only: f.only, Rows: f.rows, Long: f.long, Quick: f.quick, Native: f.native})
 		},
 		"graph": func(ctx context.Context, r *figure.Report) error {
 			return gallery.Graphs(ctx, r, gallery.Options{Rows: f.rows, Long: f.long, Quick: f.quick})
@@ -253,6 +254,7 @@ func (f *flags) set() *flag.FlagSet {
 		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
 	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions)")
+	fs.BoolVar(&f.native, "native", false, "let both engines use all of the CPU's instructions instead of AVX2 alone (gallery)")
 	fs.BoolVar(&f.long, "long", false, "all at 1,000,000 rows too: hours (gallery, graph); 10,000,000 events (audit)")
 	fs.StringVar(&f.cluster.Dir, "dir", filepath.Join(figure.BuildDir, "bench-cluster"),
 		"`DIR` for all data directories, on the disk that is to be measured (cluster)")

@@ -37,6 +37,9 @@ func (s *comparison) startProgram(ctx context.Context, threads int, program stri
 	for _, pool := range []string{"OMP_NUM_THREADS", "OPENBLAS_NUM_THREADS"} {
 		c.command.Env = append(c.command.Env, fmt.Sprintf("%s=%d", pool, threads))
 	}
+	if s.kernel == avx2 { // FAISS selects its kernels by the first, and its matrix products by the second
+		c.command.Env = append(c.command.Env, "FAISS_SIMD_LEVEL=AVX2", "OPENBLAS_CORETYPE=Haswell")
+	}
 	out, err := c.command.StdoutPipe()
 	if err != nil {
 		return nil, err

@@ -41,14 +41,16 @@ const (
 // FAISS's threads share probes, not rows, so on two cores it also gets two probes per call.
 func exactEngines(cores int) []exactEngine {
 	alone := []queryMode{{batch: 1, blas: blasDefault}}
+	overFlat, overSQ8 := 4.0, 2.5
 	if cores > 1 {
 		alone = append(alone, queryMode{batch: cores, blas: blasDefault})
+		overFlat, overSQ8 = 5, 3
 	}
 	return []exactEngine{
 		{"faiss_flat", "FAISS IndexFlatIP", []contest{
-			{"faiss_flat", 1, alone, 4},
+			{"faiss_flat", 1, alone, overFlat},
 			{"faiss_flat16", batchOf, []queryMode{{batch: batchOf, blas: blasDefault}, {batch: batchOf, blas: blasAlways}}, 1.5}}},
-		{"faiss_sq8", "FAISS QT_8bit", []contest{{"faiss_sq8", 1, alone, 2.5}}},
+		{"faiss_sq8", "FAISS QT_8bit", []contest{{"faiss_sq8", 1, alone, overSQ8}}},
 	}
 }
 
@@ -78,6 +80,9 @@ func (s *comparison) exact(ctx context.Context, rows, dimension int) error {
 			"For %d probes, the faster of its two modes (with and without matrix products) is used. Recall is against numpy's float64 products. Bytes\n"+
 			"are the growth of the process; ours include the float32 vectors, QT_8bit has none.\n"+
 			"FAISS trains the ranges of QT_8bit on the first 50,000 rows.", s.rounds(), batchOf)}
+	if s.kernel == avx2 {
+		t.Note += " Both engines are held to AVX2."
+	}
 	for cores := 1; cores <= mostCores; cores++ {
 		e := &exactRun{comparison: s, faceSet: f, cores: cores, table: t}
 		e.Declare(e.figures()...)

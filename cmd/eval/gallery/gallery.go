@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/machine"
@@ -21,6 +22,7 @@ type comparison struct {
 	*figure.Report
 	python string // has the peers installed; empty if they are unavailable
 	dir    string // caches what is slow to build
+	kernel string // ours; avx2 also holds FAISS to AVX2
 	long   bool
 	quick  bool
 }
@@ -28,6 +30,7 @@ type comparison struct {
 const (
 	mostCores  = 2
 	neighbours = 10
+	avx2       = "avx2" // the name of our kernel
 )
 
 func usualSizes() []int { return []int{100_000, 1_000_000} }
@@ -38,6 +41,8 @@ type Options struct {
 	Rows  int    // 0: 100,000 and then 1,000,000
 	Long  bool   // also other dimensions, and the HNSW index of 1,000,000
 	Quick bool
+	// Native lets the exact engines use all of the CPU's instructions. The goals are set for AVX2.
+	Native bool
 }
 
 // Run measures the exact search, and how long a node takes to load its galleries.
@@ -45,7 +50,11 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 	if o.Only != "" && o.Only != "exact" && o.Only != "ready" {
 		return fmt.Errorf("%w: --only %q; use exact or ready", figure.ErrUsage, o.Only)
 	}
-	s, sizes, err := compare(r, o)
+	kernel := gallery.Kernels()[0]
+	if !o.Native && slices.Contains(gallery.Kernels(), avx2) {
+		kernel = avx2
+	}
+	s, sizes, err := compare(r, o, kernel)
 	if err != nil {
 		return err
 	}
@@ -77,7 +86,7 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 
 // Graphs measures the approximate search.
 func Graphs(ctx context.Context, r *figure.Report, o Options) error {
-	s, sizes, err := compare(r, o)
+	s, sizes, err := compare(r, o, gallery.Kernels()[0])
 	if err != nil {
 		return err
 	}
@@ -100,7 +109,7 @@ func Graphs(ctx context.Context, r *figure.Report, o Options) error {
 }
 
 // compare sets up a comparison, and returns the gallery sizes to use.
-func compare(r *figure.Report, o Options) (s *comparison, sizes []int, err error) {
+func compare(r *figure.Report, o Options, kernel string) (s *comparison, sizes []int, err error) {
 	sizes = usualSizes()
 	switch {
 	case o.Rows < 0 || o.Rows > gallery.MaxRows || o.Rows > 0 && o.Rows < leastRows:
@@ -108,8 +117,8 @@ func compare(r *figure.Report, o Options) (s *comparison, sizes []int, err error
 	case o.Rows > 0:
 		sizes = []int{o.Rows}
 	}
-	fmt.Fprintf(r.Out, "%s, %d cores; kernel %s.\n\n", machine.CPUModel(), runtime.NumCPU(), gallery.Kernels()[0])
-	return &comparison{Report: r, dir: filepath.Join(figure.BuildDir, "peers", "faces"), long: o.Long, quick: o.Quick}, sizes, nil
+	fmt.Fprintf(r.Out, "%s, %d cores; kernel %s.\n\n", machine.CPUModel(), runtime.NumCPU(), kernel)
+	return &comparison{Report: r, dir: filepath.Join(figure.BuildDir, "peers", "faces"), kernel: kernel, long: o.Long, quick: o.Quick}, sizes, nil
 }
 
 // withPeers sets up the peers and calls measure. The figure named busy records other activity on the machine.

@@ -23,7 +23,7 @@ type ours struct {
 
 // enrol enrols the base vectors. The time includes reading the file, as it does for the other engines.
 func (s *comparison) enrol(ctx context.Context, f *faceSet, workers int) (*ours, error) {
-	g, err := gallery.New(gallery.Config{Model: faceName, Dimension: f.dimension, Workers: workers})
+	g, err := gallery.New(gallery.Config{Model: faceName, Dimension: f.dimension, Workers: workers, Kernel: s.kernel})
 	if err != nil {
 		return nil, err
 	}

@@ -30,13 +30,13 @@ import (
 const (
 	readyRows   = 1_000_000
 	readyGoal   = 5
-	rebuildGoal = 60
+	rebuildGoal = 45
 )
 
 func readyFigures(rows int) []figure.Figure {
 	all := []figure.Figure{figure.Info("gallery_ready_s", "s", 2), figure.Info("gallery_rebuild_s", "s", 2)}
 	if rows == readyRows {
-		all = []figure.Figure{figure.Goal("gallery_ready_s", "s", 2, "<", readyGoal), figure.Goal("gallery_rebuild_s", "s", 2, "<", rebuildGoal)}
+		all = []figure.Figure{figure.Goal("gallery_ready_s", "s", 2, "<=", readyGoal), figure.Goal("gallery_rebuild_s", "s", 2, "<=", rebuildGoal)}
 	}
 	return append(all, figure.Info("gallery_snapshot_s", "s", 2), figure.Info("gallery_state_gb", "GB", 2))
 }
