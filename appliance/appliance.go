@@ -12,6 +12,7 @@ import (
 	"io"
 	"log/slog"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -69,6 +70,8 @@ type Config struct {
 	SealFile string
 	// Engine.Pack is the pack of --models, unless it is the first of Builtin.
 	Engine engine.Config
+	// GPUs is nil if the process lacks the CUDA libraries, so that no GPU can be added.
+	GPUs GPUs
 	// Builtin holds the program's model packs, newest first.
 	Builtin []*pack.Pack
 	// Memory returns the bytes that are available for another model pack. The default asks the host.
@@ -170,6 +173,9 @@ type Node struct {
 	open        atomic.Bool // set once the services are open
 	peersReady  atomic.Bool // set once the peer components exist; Raft may apply entries earlier
 	loaded      chan error  // result of loading the models
+
+	resizing sync.Mutex // serialises changes of capacity
+	sizing   atomic.Pointer[membership.Sizing]
 
 	apiHandler, consoleHandler *gate.StartupHandler
 

@@ -218,11 +218,8 @@ func (n *Node) openServices() error {
 		Models: n.models, Webhooks: n.webhooks}); err != nil {
 		return err
 	}
-	workers := n.engine.Workers() + 1 // as many as the verifier admits
-	queue := n.Queue
-	if queue == 0 {
-		queue = 32 * workers
-	}
+	workers, queue := n.jobLimits()
+	n.sizing.Store(&membership.Sizing{Current: n.capacity(), Configured: n.capacity()})
 	n.jobs, err = jobs.New(jobs.Config{Dir: filepath.Join(n.Data, "jobs"), Workers: workers, Limit: queue, ShedLoad: n.Queue == 0, CPU: cpuTime})
 	if err != nil {
 		return err
@@ -405,7 +402,7 @@ func (n *Node) openAPI() error {
 	sources := health.Sources{Node: n.raft, State: n.state, Keys: n.seal, Jobs: n.jobs, Disk: n.disk, Faces: n.faces, Lists: n.screening, Forward: n.forwarder,
 		Webhooks: n.webhooks, Connectors: n.connectors, Members: n.members, Copies: n.replica, Backup: n.archive, Devices: n.engine.Devices,
 		Models: n.models, HasCurrentRing: n.distributor.HasCurrentRing, Expiry: n.cert.Expiry,
-		Alarms: n.watchdog.Alarms, Anomalies: n.anomalies, CPUs: min(n.engine.Workers(), runtime.NumCPU()),
+		Alarms: n.watchdog.Alarms, Anomalies: n.anomalies, CPUs: func() int { return min(n.engine.Workers(), runtime.NumCPU()) },
 		Support: &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail}}
 	n.metrics.RegisterSources(sources)
 	hasPack, _ := n.models.Ready()
@@ -425,7 +422,7 @@ func (n *Node) openAPI() error {
 				n.jobs.Pause() // a gallery may have finished loading meanwhile
 			}}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
-		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: 4 * n.engine.Workers(),
+		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {
 		return err

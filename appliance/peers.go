@@ -79,16 +79,20 @@ func (n *Node) openPeers() (err error) {
 
 func (n *Node) openReplica() {
 	n.replica = replica.New(replica.Config{Blobs: n.blobs, Peers: &peerClient{n, peer.Blob}, Log: n.Log, WalkReferenced: n.forEachBlob,
-		Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup})
+		Keepers: n.keepers, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup})
 }
+
+// keepers returns the nodes that must store new pictures and key-rings before they are committed.
+func (n *Node) keepers() (nodes []string, copies int) { return n.directory.Keepers(n.proposer.Node) }
 
 // openMembers creates the components that communicate with other nodes. The Raft log must be open.
 func (n *Node) openMembers() {
 	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
-		Members: &peerClient{n, peer.RPC}, Stop: n.fail, Log: n.Log})
+		Members: &peerClient{n, peer.RPC}, Keepers: n.keepers, Stop: n.fail, Log: n.Log})
 	n.members = membership.New(membership.Config{Proposer: n.proposer, Cluster: n.cluster, Release: n.Version, Address: n.Peer,
 		Name: n.Name, Raft: n.raft, State: n.state,
-		Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport, OnLost: n.reassignJobs, Log: n.Log})
+		Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport, OnLost: n.reassignJobs,
+		ResizeLocal: n.resize, Log: n.Log})
 	n.segments = &auditlog.Transfer{State: n.state, Peers: &peerClient{n, peer.Blob}, Log: n.Log}
 	n.peersReady.Store(true)
 	n.directory.UpdateFromState(n.state)
@@ -225,7 +229,7 @@ func (n *Node) localReport() membership.Report {
 	}
 	if n.open.Load() {
 		s := n.jobs.Stats()
-		r.Waiting, r.Running = s.Waiting+s.Batch, s.Running
+		r.Waiting, r.Running, r.Service, r.Sizing = s.Waiting+s.Batch, s.Running, s.Service, n.sizing.Load()
 		r.Packs = n.models.Status()
 		if !n.seal.Sealed() && n.distributor.HasCurrentRing() && r.Packs.Active.Loaded { // otherwise it cannot decrypt or measure any picture
 			r.Workers = s.Workers

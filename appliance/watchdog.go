@@ -142,7 +142,9 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 		}
 		n.watchdog.SetAlarm(watch.Copied, copied != nil && time.Since(copied.At) < copiedAlarmDuration, where)
 		voters := n.voters()
-		if !slices.Contains(voters, n.proposer.Node) {
+		if n.directory.IsInferenceNode(n.proposer.Node) {
+			voters = append(voters, n.proposer.Node) // it checks itself against the voters, who ignore it
+		} else if !slices.Contains(voters, n.proposer.Node) {
 			continue // the node is still joining
 		}
 		others := map[string][]state.StateHash{}

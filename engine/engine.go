@@ -85,6 +85,20 @@ func (e *Engine) Workers() int { return e.runtime.Workers() }
 // AvailableWorkers returns how many workers are usable now. It is less than Workers while a GPU is suspended.
 func (e *Engine) AvailableWorkers() int { return e.runtime.AvailableWorkers() }
 
+// Cores returns the maximum number of concurrent inferences on the CPU.
+func (e *Engine) Cores() int { return e.runtime.Cores() }
+
+// SetCores changes Cores, for all engines that share e's runtime.
+func (e *Engine) SetCores(n int) { e.runtime.SetCores(n) }
+
+// DeviceNames returns the devices that run the models, as --device names them.
+func (e *Engine) DeviceNames() []string { return e.runtime.DeviceNames() }
+
+// SetDevices changes the devices of all engines that share e's runtime; see onnx.Runtime.SetDevices.
+func (e *Engine) SetDevices(gpus []onnx.Device, both bool) error {
+	return e.runtime.SetDevices(gpus, both)
+}
+
 // Begin starts a job of several sequential inferences. The caller must call end when the job is done.
 func (e *Engine) Begin(ctx context.Context) (_ context.Context, end func()) {
 	return e.runtime.Begin(ctx)

@@ -483,14 +483,17 @@ func (e Log) Valid() bool {
 
 // Defines values for MemberRole.
 const (
-	MemberRoleJoining MemberRole = "joining"
-	MemberRoleLeader  MemberRole = "leader"
-	MemberRoleVoter   MemberRole = "voter"
+	MemberRoleInference MemberRole = "inference"
+	MemberRoleJoining   MemberRole = "joining"
+	MemberRoleLeader    MemberRole = "leader"
+	MemberRoleVoter     MemberRole = "voter"
 )
 
 // Valid indicates whether the value is a known member of the MemberRole enum.
 func (e MemberRole) Valid() bool {
 	switch e {
+	case MemberRoleInference:
+		return true
 	case MemberRoleJoining:
 		return true
 	case MemberRoleLeader:
@@ -1455,6 +1458,22 @@ type BlocklistRemoval struct {
 type BranchRequest struct {
 	// Branch The empty label removes the branch
 	Branch string `json:"branch"`
+}
+
+// Capacity defines model for Capacity.
+type Capacity struct {
+	// Devices Devices that run the models, such as cpu and cuda:0
+	Devices []string `json:"devices"`
+
+	// Workers Number of models that run at a time on the CPU
+	Workers int `json:"workers"`
+}
+
+// CapacityChange defines model for CapacityChange.
+type CapacityChange struct {
+	// Devices All devices to use from now on, such as cpu and cuda:0
+	Devices *[]string `json:"devices,omitempty"`
+	Workers *int      `json:"workers,omitempty"`
 }
 
 // CaptureLink Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser
@@ -2439,6 +2458,9 @@ type Invitation struct {
 
 // InvitationRequest defines model for InvitationRequest.
 type InvitationRequest struct {
+	// NoVote Invite an inference node, which takes verifications and never votes. It holds the keys and data like any node
+	NoVote *bool `json:"no_vote,omitempty"`
+
 	// Replaces Id or name of the node to replace
 	Replaces *string `json:"replaces,omitempty"`
 }
@@ -2689,15 +2711,18 @@ type Member struct {
 	Lag *int64 `json:"lag,omitempty"`
 
 	// Missing Number of missing pictures; -1 if not known yet
-	Missing   *int       `json:"missing,omitempty"`
-	Name      string     `json:"name"`
-	Node      string     `json:"node"`
-	Release   *string    `json:"release,omitempty"`
-	Role      MemberRole `json:"role"`
-	Sealed    *bool      `json:"sealed,omitempty"`
-	SeenAt    *time.Time `json:"seen_at,omitempty"`
-	StateHash *string    `json:"state_hash,omitempty"`
-	Up        bool       `json:"up"`
+	Missing *int       `json:"missing,omitempty"`
+	Name    string     `json:"name"`
+	Node    string     `json:"node"`
+	Release *string    `json:"release,omitempty"`
+	Role    MemberRole `json:"role"`
+	Sealed  *bool      `json:"sealed,omitempty"`
+	SeenAt  *time.Time `json:"seen_at,omitempty"`
+
+	// Sizing The capacity that a node runs with, and the configured one, which it has after a restart
+	Sizing    *Sizing `json:"sizing,omitempty"`
+	StateHash *string `json:"state_hash,omitempty"`
+	Up        bool    `json:"up"`
 }
 
 // MemberChange defines model for MemberChange.
@@ -3997,6 +4022,12 @@ type SignalChange struct {
 
 // SignalStatus defines model for SignalStatus.
 type SignalStatus string
+
+// Sizing The capacity that a node runs with, and the configured one, which it has after a restart
+type Sizing struct {
+	Configured Capacity `json:"configured"`
+	Current    Capacity `json:"current"`
+}
 
 // Slot defines model for Slot.
 type Slot string
@@ -5508,6 +5539,9 @@ type InviteNodeJSONRequestBody = InvitationRequest
 
 // ChangeMemberJSONRequestBody defines body for ChangeMember for application/json ContentType.
 type ChangeMemberJSONRequestBody = MemberChange
+
+// ResizeMemberJSONRequestBody defines body for ResizeMember for application/json ContentType.
+type ResizeMemberJSONRequestBody = CapacityChange
 
 // TransferLeadershipJSONRequestBody defines body for TransferLeadership for application/json ContentType.
 type TransferLeadershipJSONRequestBody = TransferRequest

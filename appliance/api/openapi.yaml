@@ -883,6 +883,35 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/members/{member}/capacity:
+    parameters: [{$ref: "#/components/parameters/Version"}, {name: member, in: path, required: true, description: Its id or its name, schema: {type: string, maxLength: 64}}]
+    put:
+      operationId: resizeMember
+      x-roles: [platform_admin]
+      x-audit: node.resize
+      x-client: ResizeMember
+      tags: [administration]
+      summary: Change the workers or devices of a running node
+      description: |
+        Running verifications finish. The change lasts until the node restarts. A GPU can be added only on a node
+        that was started with the CUDA pack.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CapacityChange"}
+            example: {workers: 2}
+      responses:
+        "200": {description: Changed, content: {application/json: {schema: {$ref: "#/components/schemas/Sizing"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/members/{member}:
     parameters: [{$ref: "#/components/parameters/Version"}, {name: member, in: path, required: true, description: Its id or its name, schema: {type: string, maxLength: 64}}]
     put:
@@ -4634,6 +4663,7 @@ components:
         sealed: {type: boolean}
         jobs_waiting: {type: integer}
         jobs_running: {type: integer}
+        sizing: {$ref: "#/components/schemas/Sizing"}
         disk_free_bytes: {type: integer, format: int64}
         disk_full: {type: boolean}
         missing: {type: integer, description: "Number of missing pictures; -1 if not known yet"}
@@ -4647,6 +4677,7 @@ components:
       additionalProperties: false
       properties:
         replaces: {type: string, maxLength: 64, description: "Id or name of the node to replace"}
+        no_vote: {type: boolean, description: "Invite an inference node, which takes verifications and never votes. It holds the keys and data like any node"}
     Invitation:
       type: object
       required: [token, expires_at]
@@ -6625,7 +6656,26 @@ components:
     ClientCredential: {type: string, enum: [key, certificate]}
     UserState: {type: string, enum: [invited, active, disabled], description: "An invited user has not chosen yet how to sign in"}
     SealSlotKind: {type: string, enum: [file, passphrase, shamir]}
-    MemberRole: {type: string, enum: [leader, voter, joining]}
+    MemberRole: {type: string, enum: [leader, voter, joining, inference]}
+    Capacity:
+      type: object
+      required: [workers, devices]
+      properties:
+        workers: {type: integer, description: Number of models that run at a time on the CPU}
+        devices: {type: array, items: {type: string}, description: "Devices that run the models, such as cpu and cuda:0"}
+    CapacityChange:
+      type: object
+      additionalProperties: false
+      properties:
+        workers: {type: integer, minimum: 1, maximum: 1024}
+        devices: {type: array, minItems: 1, maxItems: 17, items: {type: string, maxLength: 16}, description: "All devices to use from now on, such as cpu and cuda:0"}
+    Sizing:
+      type: object
+      description: The capacity that a node runs with, and the configured one, which it has after a restart
+      required: [current, configured]
+      properties:
+        current: {$ref: "#/components/schemas/Capacity"}
+        configured: {$ref: "#/components/schemas/Capacity"}
     GalleryTaskName: {type: string, enum: [rebuild, graph]}
     SearchEngine: {type: string, enum: [exact, graph], description: "`exact` compares every face"}
     SearchList: {type: string, enum: [subjects, blocklist, both, applicants], description: "`subjects` are customers, who were approved; `applicants` were not, and are kept for some weeks; `both` (default) means subjects and blocklist"}

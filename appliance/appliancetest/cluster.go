@@ -24,12 +24,19 @@ type Cluster struct {
 // it returns.
 func StartCluster(t testing.TB, options ...Option) *Cluster {
 	t.Helper()
-	c := &Cluster{options: options, down: map[*Node]bool{}}
-	c.Nodes = []*Node{Start(t, append(c.nodeOptions(testport.Reserve(t)), Config(func(c *appliance.Config) { c.Name = "a" }))...)}
+	c := FoundCluster(t, options...)
 	for _, name := range []string{"b", "c"} {
 		c.Join(t, name)
 	}
 	c.Steady(t, 3)
+	return c
+}
+
+// FoundCluster starts and sets up the first node of a cluster.
+func FoundCluster(t testing.TB, options ...Option) *Cluster {
+	t.Helper()
+	c := &Cluster{options: options, down: map[*Node]bool{}}
+	c.Nodes = []*Node{Start(t, append(c.nodeOptions(testport.Reserve(t)), Config(func(c *appliance.Config) { c.Name = "a" }))...)}
 	return c
 }
 
@@ -41,9 +48,15 @@ func (c *Cluster) nodeOptions(peer string) []Option {
 // Join invites a node through the first one, joins it, and waits until it serves.
 func (c *Cluster) Join(t testing.TB, name string) *Node {
 	t.Helper()
+	return c.JoinWith(t, name, `{}`)
+}
+
+// JoinWith is like Join, with the body of the request for the invitation.
+func (c *Cluster) JoinWith(t testing.TB, name, invitation string) *Node {
+	t.Helper()
 	peer, data := testport.Reserve(t), filepath.Join(t.TempDir(), "data")
 	home := c.Nodes[0].Home
-	token := home.Admin.Do(t, "POST", "/v1/cluster/invitations", JSON(`{}`)).Want(t, 201).Text(t, "token")
+	token := home.Admin.Do(t, "POST", "/v1/cluster/invitations", JSON(invitation)).Want(t, 201).Text(t, "token")
 	if _, err := offline.Join(t.Context(), offline.JoinOptions{Data: data, Token: token, Peer: peer, Name: name, Version: "test"}); err != nil {
 		t.Fatal(err)
 	}
@@ -84,7 +97,7 @@ func (c *Cluster) Steady(t testing.TB, voters int) {
 			s = n.ClusterStatus(t)
 			votes := 0
 			for _, m := range s.Members {
-				if m.Up && m.Role != "joining" {
+				if m.Up && (m.Role == "leader" || m.Role == "voter") {
 					votes++
 				}
 			}

@@ -164,6 +164,15 @@ func (c *Client) Backup(ctx context.Context) (*api.Backup, error) {
 	return doJSON[api.Backup](ctx, c, request{method: http.MethodGet, path: []string{"v1", "backup"}})
 }
 
+// ResizeMember calls PUT /v1/cluster/members/{member}/capacity: Change the workers or devices of a running node.
+func (c *Client) ResizeMember(ctx context.Context, member string, body api.CapacityChange) (*api.Sizing, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "cluster", "members", member, "capacity"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Sizing](ctx, c, r)
+}
+
 // ChangeMember calls PUT /v1/cluster/members/{member}: Change a node's address, or whether it takes work.
 func (c *Client) ChangeMember(ctx context.Context, member string, body api.MemberChange) (*api.Cluster, error) {
 	r, err := request{method: http.MethodPut, path: []string{"v1", "cluster", "members", member}}.withJSON(body)

@@ -25,10 +25,12 @@ var ErrRecovery = errors.New("the cluster was not recovered")
 // RecoveryResult describes a planned or completed recovery from quorum loss.
 type RecoveryResult struct {
 	Survivor
-	Voters []string `json:"voters"` // members of the recovered cluster
+	Voters []string `json:"voters"` // voters of the recovered cluster
 	First  string   `json:"first"`  // the voter with the newest entries, which is started first
 	Lost   []string `json:"lost"`   // members that are removed permanently
 	Epoch  uint64   `json:"epoch"`  // new epoch of the audit logs
+	// Inference lists the inference nodes that remain members.
+	Inference []string `json:"inference_nodes,omitempty"`
 	// Open counts this node's entries that are not known to be committed. The first node keeps its open
 	// entries, and the other nodes drop theirs.
 	Open uint64 `json:"open_entries"`
@@ -44,6 +46,7 @@ type recovery struct {
 	state     *state.State
 	raft      cluster.Config
 	oldVoters []string // voters before the recovery
+	survivors []string // voters and inference nodes after it
 	RecoveryResult
 }
 
@@ -109,26 +112,21 @@ func (r *recovery) plan(peers []Survivor) error {
 		return fmt.Errorf("%w: the peers file has %s, but this node is now at %s, because it has run since. Print its line again, and update the "+
 			"file on each remaining server", ErrRecovery, peers[own], r.Survivor)
 	}
-	first, voters := peers[0], 0
 	for _, s := range peers {
-		r.Voters = append(r.Voters, s.Node)
-		if slices.Contains(r.oldVoters, s.Node) {
-			voters++
-		}
-		if s.history().IsNewerThan(first.history()) || !first.history().IsNewerThan(s.history()) && s.Node < first.Node {
-			first = s
-		}
+		r.survivors = append(r.survivors, s.Node)
 	}
-	slices.Sort(r.Voters)
-	r.First = first.Node
-	for _, s := range peers {
-		if s.Applied > first.Index {
-			return fmt.Errorf("%w: %s knows that entry %d was committed, but %s, which has the newest entries, ends at %d: one of them has "+
-				"changed. Print the lines again", ErrRecovery, s.Node, s.Applied, first.Node, first.Index)
-		}
-	}
+	slices.Sort(r.survivors)
 	if err := r.readMembers(r.state); err != nil {
 		return err
+	}
+	if err := r.chooseFirst(peers); err != nil {
+		return err
+	}
+	voters := 0
+	for _, node := range r.Voters {
+		if slices.Contains(r.oldVoters, node) {
+			voters++
+		}
 	}
 	if voters > len(r.oldVoters)/2 {
 		return fmt.Errorf("%w: %d of the %d voting nodes remain, which is a majority: start them, and the cluster continues by itself. Replace "+
@@ -137,7 +135,37 @@ func (r *recovery) plan(peers []Survivor) error {
 	return r.checkLogsComplete()
 }
 
-// readMembers sets the new epoch and the lost members from s, and checks that all new voters are members.
+// chooseFirst finds the voter with the newest entries, and checks that no survivor knows more than it.
+func (r *recovery) chooseFirst(peers []Survivor) error {
+	var first *Survivor
+	for _, s := range peers {
+		if !slices.Contains(r.Voters, s.Node) {
+			continue
+		}
+		if first == nil || s.history().IsNewerThan(first.history()) || !first.history().IsNewerThan(s.history()) && s.Node < first.Node {
+			first = &s
+		}
+	}
+	if first == nil {
+		return fmt.Errorf("%w: only inference nodes remain, and they never vote: restore the cluster from its backup", ErrRecovery)
+	}
+	r.First = first.Node
+	for _, s := range peers {
+		switch {
+		case slices.Contains(r.Inference, s.Node) && (s.Applied > first.Index || s.Term > first.Term):
+			return fmt.Errorf("%w: the inference node %s has entries that no remaining voter has, and it cannot lead. Either restore the backup, "+
+				"if that has entry %d, or give up those entries: delete its line from the peers file, and let it join again as a new node",
+				ErrRecovery, s.Node, s.Applied)
+		case s.Applied > first.Index:
+			return fmt.Errorf("%w: %s knows that entry %d was committed, but %s, which has the newest entries, ends at %d: one of them has "+
+				"changed. Print the lines again", ErrRecovery, s.Node, s.Applied, first.Node, first.Index)
+		}
+	}
+	return nil
+}
+
+// readMembers sets the new epoch, the roles of the survivors and the lost members from s, and checks that all survivors
+// are members.
 func (r *recovery) readMembers(s *state.State) error {
 	var members []*command.Member
 	err := s.View(func(v *state.View) (err error) { r.Epoch = v.Epoch() + 1; members, err = v.Members(); return err })
@@ -147,15 +175,21 @@ func (r *recovery) readMembers(s *state.State) error {
 	if len(members) == 0 {
 		return fmt.Errorf("%w: the node never belonged to a cluster of several nodes: start it, or restore it from a backup", ErrRecovery)
 	}
-	present := map[string]bool{}
+	present := map[string]*command.Member{}
 	for _, m := range members {
 		if m.RemovedNs == 0 {
-			present[m.Id] = true
+			present[m.Id] = m
 		}
 	}
-	for _, node := range r.Voters {
-		if !present[node] {
+	r.Voters, r.Inference = nil, nil
+	for _, node := range r.survivors {
+		switch m := present[node]; {
+		case m == nil:
 			return fmt.Errorf("%w: %s is not a member of the cluster, or was removed", ErrRecovery, node)
+		case m.NoVote: // the new leader adds it to Raft again
+			r.Inference = append(r.Inference, node)
+		default:
+			r.Voters = append(r.Voters, node)
 		}
 		delete(present, node)
 	}
@@ -219,7 +253,7 @@ func (r *recovery) initialCommands(s *state.State, approved []string, now time.T
 		return nil, err
 	}
 	e := offlineEvent(audit.ClusterRecover, "cluster", r.Cluster, now)
-	e.Facts = map[string]string{"survivors": strings.Join(r.Voters, ","), "lost": strings.Join(r.Lost, ","), "approved": strings.Join(approved, ","),
+	e.Facts = map[string]string{"survivors": strings.Join(r.survivors, ","), "lost": strings.Join(r.Lost, ","), "approved": strings.Join(approved, ","),
 		"index": fmt.Sprint(r.Index), "term": fmt.Sprint(r.Term), "applied": fmt.Sprint(r.Applied)}
 	all := offlineCommands{node: r.Node, now: now}
 	all.add(command.Type_START_EPOCH, &command.StartEpoch{Epoch: r.Epoch, Reason: state.QuorumLost, Beyond: beyond}, e)

@@ -265,7 +265,8 @@ func (r *RestoreOptions) createCluster(ctx context.Context, o *openedBackup, s *
 	}
 	out.Epoch = max(epoch, o.begun) + 1
 	members = slices.DeleteFunc(members, func(m *command.Member) bool { return m.RemovedNs != 0 })
-	if len(members) > 0 {
+	if i := slices.IndexFunc(members, func(m *command.Member) bool { return !m.NoVote }); i >= 0 { // an inference node never leads
+		members[0], members[i] = members[i], members[0]
 		f.Node = members[0].Id
 	}
 	out.Node = f.Node

@@ -56,8 +56,8 @@ func ParsePeers(b []byte) ([]Survivor, error) {
 			return nil, fmt.Errorf("%w: %s appears twice in the peers file", ErrRecovery, s.Node)
 		case len(all) > 0 && s.Cluster != all[0].Cluster:
 			return nil, fmt.Errorf("%w: the peers file names two clusters, %s and %s", ErrRecovery, all[0].Cluster, s.Cluster)
-		case len(all) == state.MaxMembers:
-			return nil, fmt.Errorf("%w: the peers file has more than %d nodes", ErrRecovery, state.MaxMembers)
+		case len(all) == state.MaxMembers+state.MaxInferenceNodes:
+			return nil, fmt.Errorf("%w: the peers file has more than %d nodes", ErrRecovery, len(all))
 		}
 		seen[s.Node] = true
 		all = append(all, s)

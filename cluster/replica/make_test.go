@@ -35,6 +35,8 @@ type cluster struct {
 }
 
 type node struct {
+	extraCopies int // copies that Put needs beyond the usual one
+
 	*replica.Replica
 	id     string
 	dir    string
@@ -88,6 +90,10 @@ func buildWith(t testing.TB, n int, rate int64, change func(replica.Limits)) *cl
 					}
 				}
 				return nil
+			},
+			Keepers: func() ([]string, int) {
+				others := m.Others()
+				return others, min(len(others), 1+m.extraCopies)
 			},
 			Repaired: func(name string) { m.note(&m.repaired, name) },
 			Lost:     func(name string) { m.note(&m.lost, name) },

@@ -12,19 +12,19 @@ import (
 	"gatehouse/store/disk/killpoint"
 )
 
-// Put is like blob.Store.Put, but also makes the blob durable on another node, if the cluster has one. It
-// returns ErrOneCopy if none stored it in time (5 s, plus 1 s per 10 MiB). No blob is left here after any
+// Put is like blob.Store.Put, but also makes the blob durable on other nodes (Config.Keepers). It
+// returns ErrOneCopy if too few stored it in time (5 s, plus 1 s per 10 MiB). No blob is left here after any
 // error.
 func (r *Replica) Put(ctx context.Context, key blob.Key, h blob.Header, body io.Reader, limit int64) (blob.Ref, error) {
 	ref, err := r.config.Blobs.Put(ctx, key, h, body, limit)
 	if err != nil {
 		return blob.Ref{}, err
 	}
-	others := r.peersByHealth()
-	if len(others) == 0 {
+	others, copies := r.config.Keepers()
+	if copies == 0 {
 		return ref, nil
 	}
-	if err := r.replicateToAny(ctx, ref, others); err != nil {
+	if err := r.replicate(ctx, ref, r.nodes.sortByHealth(others, r.limits.penalty), copies); err != nil {
 		// If this fails too, the blob is left as an orphan.
 		if left := r.config.Blobs.Remove(ref.Name); errors.Is(left, blob.ErrSync) {
 			err = errors.Join(err, left)
@@ -44,9 +44,9 @@ func transferTime(size int64) time.Duration {
 	return time.Duration(min(size, maxBlobSize)/(10<<20)) * time.Second
 }
 
-// replicateToAny stores the blob on one of the nodes, with hedged requests: if a node fails or is slow, the
-// next is tried too. The first success cancels the other transfers.
-func (r *Replica) replicateToAny(ctx context.Context, ref blob.Ref, to []string) error {
+// replicate stores the blob on that many of the nodes, with hedged requests: if a node fails or is slow, the
+// next is tried too. The last success that is needed cancels the other transfers.
+func (r *Replica) replicate(ctx context.Context, ref blob.Ref, to []string, copies int) error {
 	bound, patience := r.limits.send+transferTime(ref.Stored), r.limits.hedge+transferTime(ref.Stored)
 	bounded, cancel := context.WithTimeout(ctx, bound)
 	defer cancel()
@@ -67,20 +67,30 @@ func (r *Replica) replicateToAny(ctx context.Context, ref blob.Ref, to []string)
 		go func() { results <- result{node, r.uploadBlob(bounded, node, ref)} }()
 		hedge.Reset(patience)
 	}
-	begin()
+	for range copies {
+		begin()
+	}
 	var errs []error
+	ended := map[string]bool{}
 	for running > 0 && bounded.Err() == nil {
 		select {
 		case <-bounded.Done():
 		case <-hedge.C:
-			r.nodes.markFailed(to[next-1])
+			for _, node := range to[:next] {
+				if !ended[node] {
+					r.nodes.markFailed(node)
+				}
+			}
 			begin()
 		case one := <-results:
+			running, ended[one.node] = running-1, true
 			if one.err == nil {
 				r.nodes.markHealthy(one.node)
-				return nil
+				if copies--; copies == 0 {
+					return nil
+				}
+				continue
 			}
-			running--
 			if bounded.Err() == nil {
 				r.nodes.markFailed(one.node)
 			}

@@ -47,6 +47,22 @@ func TestPutHasTwoCopies(t *testing.T) {
 	}
 }
 
+// A node whose own copy does not count stores a blob on two others, or not at all.
+func TestPutOnTwoOthers(t *testing.T) {
+	t.Parallel()
+	c := build(t, 4, nil)
+	a := c.nodes[0]
+	a.extraCopies = 1
+	c.nodes[1].free.Store(0)
+	if ref, err := a.put(random(100)); err != nil || !c.nodes[2].whole(ref.Name) || !c.nodes[3].whole(ref.Name) {
+		t.Fatalf("with two of three peers: %v", err)
+	}
+	c.nodes[2].free.Store(0)
+	if _, err := a.put(random(100)); !errors.Is(err, replica.ErrOneCopy) {
+		t.Errorf("with one of three peers: %v", err)
+	}
+}
+
 // Put returns only after the peer confirms that its copy is durable.
 func TestPutWaits(t *testing.T) {
 	t.Parallel()

@@ -90,6 +90,11 @@ func beside(t *testing.T, commit string, released uint32) {
 		if o := third.as(t, "office", "rules", "activate", rules); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
 			t.Errorf("rules with a new signal: %+v", o)
 		}
+		for _, line := range []string{"cluster invite --no-vote", "cluster resize server-2 --workers 1"} {
+			if o := third.as(t, "admin", words(line)...); o.code == 0 || !strings.Contains(o.stderr, "finalise") {
+				t.Errorf("%s: %+v", line, o)
+			}
+		}
 	}
 
 	third.stop(t)
@@ -123,6 +128,8 @@ func beside(t *testing.T, commit string, released uint32) {
 		c.useVersion4(third)
 	}
 	c.manageBackups(third)
+	third.as(t, "admin", "cluster", "invite", "--no-vote").code0(t)
+	third.as(t, "admin", "cluster", "resize", "server-2", "--workers", "1").code0(t)
 	third.as(t, "office", "subject", "search", third.secretFile(t, "search", "nobody\n"), "--purpose", "support").code0(t)
 	third.stop(t)
 	v = c.vote(third)

@@ -22,7 +22,8 @@ import (
 func TestClusterHelp(t *testing.T) {
 	for command, says := range map[string][]string{
 		"status":           {"--watch TIME", "--until-steady", "5 no majority answers"},
-		"invite":           {"works once and expires after ten minutes", "--profile"},
+		"invite":           {"works once and expires after ten minutes", "--profile", "--no-vote"},
+		"resize":           {"[NODE]", "until the node restarts"},
 		"join":             {"TOKEN --data DIR --peer HOST:PORT", "--peer-listen", "--seal-file", "3 TOKEN cannot be read"},
 		"transfer":         {"[NODE]"},
 		"drain":            {"--undo"},
@@ -57,6 +58,9 @@ func TestClusterWrongUsage(t *testing.T) {
 		{"cluster set-address one", "HOST:PORT"},
 		{"cluster set-address one two", `"two"`},
 		{"cluster replace", "NODE"},
+		{"cluster resize one", "--workers N or --device"},
+		{"cluster resize one --workers 0", "at least 1"},
+		{"cluster resize one --device gpu", "unknown device"},
 		{"cluster remove", "NODE"},
 		{"cluster finalise now", "no arguments"},
 		{"cluster renew", "--data DIR"},

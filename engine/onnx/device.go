@@ -178,7 +178,7 @@ func (r *Runtime) Devices() (all []DeviceStatus) {
 
 // AvailableWorkers returns how many workers are usable now. It is less than Workers while a GPU is suspended.
 func (r *Runtime) AvailableWorkers() int {
-	n := r.workers.count
+	n := r.Cores()
 	for _, c := range r.gpus() {
 		if c.isAvailable() {
 			n += workersPerGPU

@@ -131,7 +131,7 @@ func Open(c Config) (*Runtime, error) {
 func (r *Runtime) Version() string { return ort.GetVersion() }
 
 // Workers returns the concurrency that keeps the CPU and all devices busy.
-func (r *Runtime) Workers() int { return r.workers.count + len(r.gpus())*workersPerGPU }
+func (r *Runtime) Workers() int { return r.Cores() + len(r.gpus())*workersPerGPU }
 
 // IdleWorkers returns the number of cores that are currently unused.
 func (r *Runtime) IdleWorkers() int { return r.workers.idleCount() }

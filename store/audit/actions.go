@@ -135,6 +135,7 @@ const (
 	NodeMemberRemove  Action = "node.member.remove"
 	NodeQuarantine    Action = "node.quarantine"
 	NodeReadonly      Action = "node.readonly"
+	NodeResize        Action = "node.resize"
 	NodeSkew          Action = "node.skew"
 	NodeStart         Action = "node.start"
 	NodeStop          Action = "node.stop"
@@ -340,6 +341,7 @@ var actionDescriptions = []actionDescription{
 	{action: NodeMemberRemove, text: "a node was removed from the cluster"},
 	{action: NodeQuarantine, text: "a node excluded itself: its state differs from the others'"},
 	{action: NodeReadonly, text: "a node refuses new evidence: its disk is almost full"},
+	{action: NodeResize, text: "the workers or devices of a running node were changed", since: 5},
 	{action: NodeSkew, text: "the clocks of nodes differ more than allowed"},
 	{action: NodeStart, text: "a node started"},
 	{action: NodeStop, text: "a node stopped"},

@@ -10451,7 +10451,8 @@ type Invitation struct {
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Secret        []byte                 `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"` // SHA-256
 	ExpiresNs     int64                  `protobuf:"varint,3,opt,name=expires_ns,json=expiresNs,proto3" json:"expires_ns,omitempty"`
-	Replaces      string                 `protobuf:"bytes,4,opt,name=replaces,proto3" json:"replaces,omitempty"` // the member whose place it is for; may be empty
+	Replaces      string                 `protobuf:"bytes,4,opt,name=replaces,proto3" json:"replaces,omitempty"`              // the member whose place it is for; may be empty
+	NoVote        bool                   `protobuf:"varint,143,opt,name=no_vote,json=noVote,proto3" json:"no_vote,omitempty"` // it admits an inference node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10514,6 +10515,13 @@ func (x *Invitation) GetReplaces() string {
 	return ""
 }
 
+func (x *Invitation) GetNoVote() bool {
+	if x != nil {
+		return x.NoVote
+	}
+	return false
+}
+
 // Member of the cluster. One that was removed stays, so that it can be told.
 type Member struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -10523,11 +10531,12 @@ type Member struct {
 	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3" json:"key,omitempty"`         // SHA-256 of its certificate's public key (SPKI)
 	JoinedNs      int64                  `protobuf:"varint,5,opt,name=joined_ns,json=joinedNs,proto3" json:"joined_ns,omitempty"`
 	RemovedNs     int64                  `protobuf:"varint,6,opt,name=removed_ns,json=removedNs,proto3" json:"removed_ns,omitempty"`
-	Release       string                 `protobuf:"bytes,7,opt,name=release,proto3" json:"release,omitempty"`    // of the program that it ran last
-	Commands      uint32                 `protobuf:"varint,8,opt,name=commands,proto3" json:"commands,omitempty"` // newest version of the commands that this knows
-	Draining      bool                   `protobuf:"varint,9,opt,name=draining,proto3" json:"draining,omitempty"` // takes no jobs
-	Replaces      string                 `protobuf:"bytes,10,opt,name=replaces,proto3" json:"replaces,omitempty"` // the member whose place it takes
-	Witness       string                 `protobuf:"bytes,11,opt,name=witness,proto3" json:"witness,omitempty"`   // key (vkey) by which it cosigns checkpoints of the logs
+	Release       string                 `protobuf:"bytes,7,opt,name=release,proto3" json:"release,omitempty"`                // of the program that it ran last
+	Commands      uint32                 `protobuf:"varint,8,opt,name=commands,proto3" json:"commands,omitempty"`             // newest version of the commands that this knows
+	Draining      bool                   `protobuf:"varint,9,opt,name=draining,proto3" json:"draining,omitempty"`             // takes no jobs
+	Replaces      string                 `protobuf:"bytes,10,opt,name=replaces,proto3" json:"replaces,omitempty"`             // the member whose place it takes
+	Witness       string                 `protobuf:"bytes,11,opt,name=witness,proto3" json:"witness,omitempty"`               // key (vkey) by which it cosigns checkpoints of the logs
+	NoVote        bool                   `protobuf:"varint,144,opt,name=no_vote,json=noVote,proto3" json:"no_vote,omitempty"` // an inference node; set by its invitation, and never changed
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -10637,6 +10646,13 @@ func (x *Member) GetWitness() string {
 		return x.Witness
 	}
 	return ""
+}
+
+func (x *Member) GetNoVote() bool {
+	if x != nil {
+		return x.NoVote
+	}
+	return false
 }
 
 // Webhook is an address at which a tenant hears of its sessions.
@@ -15206,14 +15222,15 @@ const file_command_proto_rawDesc = "" +
 	"\aearlier\x18\x05 \x01(\fR\aearlier\"0\n" +
 	"\x04Ring\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x10\n" +
-	"\x03sum\x18\x02 \x01(\fR\x03sum\"o\n" +
+	"\x03sum\x18\x02 \x01(\fR\x03sum\"\x89\x01\n" +
 	"\n" +
 	"Invitation\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06secret\x18\x02 \x01(\fR\x06secret\x12\x1d\n" +
 	"\n" +
 	"expires_ns\x18\x03 \x01(\x03R\texpiresNs\x12\x1a\n" +
-	"\breplaces\x18\x04 \x01(\tR\breplaces\"\x9c\x02\n" +
+	"\breplaces\x18\x04 \x01(\tR\breplaces\x12\x18\n" +
+	"\ano_vote\x18\x8f\x01 \x01(\bR\x06noVote\"\xb6\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -15227,7 +15244,8 @@ const file_command_proto_rawDesc = "" +
 	"\bdraining\x18\t \x01(\bR\bdraining\x12\x1a\n" +
 	"\breplaces\x18\n" +
 	" \x01(\tR\breplaces\x12\x18\n" +
-	"\awitness\x18\v \x01(\tR\awitness\"\xaf\x02\n" +
+	"\awitness\x18\v \x01(\tR\awitness\x12\x18\n" +
+	"\ano_vote\x18\x90\x01 \x01(\bR\x06noVote\"\xaf\x02\n" +
 	"\aWebhook\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +

@@ -61,6 +61,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Judgement.accepted_in":        5,
 	"Judgement.reversal":           5,
 	"Judgement.pep":                5,
+	"Invitation.no_vote":           5,
+	"Member.no_vote":               5,
 	"Client.branch":                5,
 	"Session.branch":               5,
 	"Session.clone_suspected":      5,

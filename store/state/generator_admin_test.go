@@ -166,7 +166,11 @@ func (g *generator) clusterMove() {
 		invitation, m := "", member(g.name("nod"))
 		if m.Commands = uint32(g.version()); len(g.present()) > 0 {
 			invitation = g.name("inv")
-			g.step(g.invite(invitation, time.Hour, ""))
+			if g.version() >= 5 && len(g.present())%2 == 0 {
+				g.step(g.inviteInference(invitation, ""))
+			} else {
+				g.step(g.invite(invitation, time.Hour, ""))
+			}
 		}
 		g.step(g.join(invitation, m))
 	default:

@@ -10,9 +10,12 @@ import (
 )
 
 const (
-	// MaxMembers is the maximum cluster size. Seven voters survive three failures, and more would slow every
+	// MaxMembers limits the members that may vote. Seven voters survive three failures, and more would slow every
 	// write for little gain.
 	MaxMembers = 7
+	// MaxInferenceNodes limits the members that never vote. No write waits for them, but the leader sends every
+	// entry to each, and all members poll each other.
+	MaxInferenceNodes = 16
 	// maxInvitations limits the open invitations to one per possible member.
 	maxInvitations = MaxMembers
 	maxAddress     = 255 + 1 + 5 // a host name (RFC 1035), ":", a port
@@ -57,7 +60,10 @@ func (a *applier) createInvitation(p *command.Invite) error {
 	if i.Replaces != "" && !slices.ContainsFunc(present, func(m *command.Member) bool { return m.Id == i.Replaces }) {
 		return refuse(NoMember)
 	}
-	if open >= maxInvitations || countMemberSlots(append(present, &command.Member{Replaces: i.Replaces})...) > MaxMembers {
+	if slices.ContainsFunc(present, func(m *command.Member) bool { return m.Id == i.Replaces && m.NoVote != i.NoVote }) {
+		return refuse(Malformed)
+	}
+	if open >= maxInvitations || hasTooManyMembers(append(present, &command.Member{Replaces: i.Replaces, NoVote: i.NoVote})) {
 		return refuse(TooManyMembers)
 	}
 	a.answer.Id = i.Id
@@ -99,11 +105,16 @@ func (a *applier) currentMembers() (all []*command.Member, err error) {
 	return all, err
 }
 
-// countMemberSlots counts members towards MaxMembers. A member and its replacement count as one.
-func countMemberSlots(present ...*command.Member) int {
+// hasTooManyMembers reports whether either kind of member exceeds its limit.
+func hasTooManyMembers(present []*command.Member) bool {
+	return countMemberSlots(present, false) > MaxMembers || countMemberSlots(present, true) > MaxInferenceNodes
+}
+
+// countMemberSlots counts the inference nodes, or the other members. A member and its replacement count as one.
+func countMemberSlots(present []*command.Member, noVote bool) int {
 	n := 0
 	for _, m := range present {
-		if !slices.ContainsFunc(present, func(o *command.Member) bool { return m.Id != "" && o.Replaces == m.Id }) {
+		if m.NoVote == noVote && !slices.ContainsFunc(present, func(o *command.Member) bool { return m.Id != "" && o.Replaces == m.Id }) {
 			n++
 		}
 	}
@@ -133,7 +144,7 @@ func (a *applier) addMember(p *command.Join) error {
 	if hasMemberConflict(present, m) {
 		return refuse(Exists)
 	}
-	m.Replaces = ""
+	m.Replaces, m.NoVote = "", false
 	if p.Invitation == "" {
 		if len(present) > 0 {
 			return refuse(NoInvitation)
@@ -148,11 +159,11 @@ func (a *applier) addMember(p *command.Join) error {
 		case i.ExpiresNs <= a.ProposedAtNs:
 			return refuse(NoInvitation)
 		}
-		m.Replaces = i.Replaces
+		m.Replaces, m.NoVote = i.Replaces, i.NoVote
 		a.del(invitations, key(p.Invitation))
 	}
 	// There may be more invitations than free member slots.
-	if countMemberSlots(append(present, m)...) > MaxMembers {
+	if hasTooManyMembers(append(present, m)) {
 		return refuse(TooManyMembers)
 	}
 	if uint64(m.Commands) < metaUint64(a, metaVersion) {
@@ -234,7 +245,7 @@ func (a *applier) removeMember(p *command.RemoveMember) error {
 	if err != nil {
 		return err
 	}
-	if len(present) == 1 {
+	if !slices.ContainsFunc(present, func(o *command.Member) bool { return o.Id != m.Id && !o.NoVote }) { // no node could lead
 		return refuse(LastMember)
 	}
 	m.RemovedNs = a.ProposedAtNs

@@ -43,8 +43,8 @@ func (c *checker) checkMembers() error {
 			return err
 		}
 	}
-	if err := c.expect(countMemberSlots(present...) <= MaxMembers, "member", "", "too many invitations: %d, the limit is %d",
-		countMemberSlots(present...), MaxMembers); err != nil {
+	if err := c.expect(!hasTooManyMembers(present), "member", "", "too many members: %d and %d inference nodes, the limits are %d and %d",
+		countMemberSlots(present, false), countMemberSlots(present, true), MaxMembers, MaxInferenceNodes); err != nil {
 		return err
 	}
 	some, _ := c.buckets[members].Cursor().First()

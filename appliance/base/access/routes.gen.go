@@ -41,6 +41,7 @@ func Routes() []Route {
 		{"runBackup", "POST", "/v1/backup/run", []Role{PlatformAdmin}, "backup.create", 0},
 		{"changeBackupSecret", "PUT", "/v1/backup/secret", []Role{PlatformAdmin}, "key.rotate", 0},
 		{"listBackupArchives", "GET", "/v1/backup/archives", []Role{PlatformAdmin}, "", Local},
+		{"resizeMember", "PUT", "/v1/cluster/members/{member}/capacity", []Role{PlatformAdmin}, "node.resize", 0},
 		{"changeMember", "PUT", "/v1/cluster/members/{member}", []Role{PlatformAdmin}, "node.member.change", 0},
 		{"removeMember", "DELETE", "/v1/cluster/members/{member}", []Role{PlatformAdmin}, "node.member.remove", 0},
 		{"listTenants", "GET", "/v1/tenants", []Role{PlatformAdmin}, "", 0},

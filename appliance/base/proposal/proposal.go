@@ -329,9 +329,10 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.ClusterState, "the confirmed number of faces that would stop being searchable is not the current one").
 			WithAdvice("look at 'gatehouse models status', and confirm the number that it shows")
 	case state.TooManyMembers:
-		return problem.New(problem.ClusterState, "a cluster can have at most %d members and open invitations", state.MaxMembers)
+		return problem.New(problem.ClusterState, "a cluster can have at most %d members and open invitations, and %d inference nodes besides",
+			state.MaxMembers, state.MaxInferenceNodes)
 	case state.LastMember:
-		return problem.New(problem.LastOne, "cannot remove the last member of the cluster")
+		return problem.New(problem.LastOne, "cannot remove the last member of the cluster that can vote")
 	case state.KeyEnded:
 		return problem.New(problem.Busy, "the keys for new subjects were rotated in the meantime").WithCause(RefusalError{r})
 	case state.OtherRenewal:

@@ -253,6 +253,14 @@ func (p *Pool) notify(session string) {
 	}
 }
 
+// Resize changes Config.Workers and Config.Limit. Jobs beyond the new limits keep running or waiting.
+func (p *Pool) Resize(workers, limit int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.c.Workers, p.c.Limit = workers, limit
+	p.wake.Broadcast()
+}
+
 // Pause stops workers from taking jobs until Resume is called.
 func (p *Pool) Pause()  { p.setPaused(true) }
 func (p *Pool) Resume() { p.setPaused(false) }

@@ -12,8 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/semaphore"
-
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/screening/match"
@@ -143,7 +141,7 @@ type Verifier struct {
 	// slots limits concurrent verifications to the engine's workers plus two. One extra keeps the cores busy
 	// between verifications, and one is for a tenant with none running (package jobs); more would only hold
 	// pictures in memory. While a GPU is out of service, each verification takes several slots.
-	slots *semaphore.Weighted
+	slots *slots
 
 	acceptSpecimens bool
 	testIssuer      func() (*testissuer.Issuer, error) // derives the test CSCA once, at the first chip
@@ -152,7 +150,7 @@ type Verifier struct {
 
 // New returns a verifier that decides by rules. now supplies the date for document checks.
 func New(e *engine.Engine, rules *ruleset.Rules, now func() time.Time) *Verifier {
-	return &Verifier{engine: e, policy: &ruleset.Policy{Rules: rules}, now: now, slots: semaphore.NewWeighted(int64(e.Workers() + 2)),
+	return &Verifier{engine: e, policy: &ruleset.Policy{Rules: rules}, now: now, slots: newSlots(func() int64 { return int64(e.Workers() + 2) }),
 		testIssuer: sync.OnceValues(func() (*testissuer.Issuer, error) { return testissuer.New(testissuer.Options{}) })}
 }
 

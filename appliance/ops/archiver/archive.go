@@ -69,7 +69,8 @@ type Config struct {
 // slowInterval returns the interval of tasks that need not keep up with the log: a minute by default.
 func (c *Config) slowInterval() time.Duration { return 6 * c.Every }
 
-// writerRank returns this node's position in the order of writers. The leader comes last.
+// writerRank returns this node's position in the order of writers. The leader is the last voter, and nodes
+// without a vote follow it.
 func (c *Config) writerRank() int {
 	leader := c.Raft.Status().Leader
 	all := c.Voters()
@@ -82,7 +83,7 @@ func (c *Config) writerRank() int {
 		}
 		return cmp.Compare(p, q)
 	})
-	return max(0, slices.Index(all, c.Node))
+	return slices.Index(append(all, c.Node), c.Node)
 }
 
 func (c *Config) backups() (both state.Backups, err error) {

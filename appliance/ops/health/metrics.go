@@ -64,8 +64,8 @@ type Sources struct {
 	HasCurrentRing func() bool
 	// Alarms returns this node's active alarms.
 	Alarms func() []watch.Alarm
-	// CPUs is the number of CPUs that verifications can use.
-	CPUs int
+	// CPUs returns the number of CPUs that verifications can use.
+	CPUs func() int
 	// Support provides this node's troubleshooting data.
 	Support *SupportInfo
 }
@@ -144,7 +144,7 @@ func (m *Metrics) RegisterSources(s Sources) {
 		{"gatehouse_disk_full_expected_seconds",
 			"When the data disk will be full if it fills as fast as in the last week, in Unix time; 0 if this cannot be foreseen.",
 			func() float64 { return unixSeconds(s.Disk.ExpectedFull()) }},
-		{"gatehouse_jobs_processors", "CPUs that verifications can use.", func() float64 { return float64(s.CPUs) }},
+		{"gatehouse_jobs_processors", "CPUs that verifications can use.", func() float64 { return float64(s.CPUs()) }},
 		{"gatehouse_jobs_peak", "Most verifications processed in one minute of the last 24 hours.", func() float64 { return float64(s.Jobs.Stats().Peak) }},
 		{"gatehouse_memory_bytes", "Memory in use by the process, without mapped files.", anonMemory},
 		{"gatehouse_host_memory_available_bytes", "Memory available to programs on the server.", availableMemory},
@@ -190,7 +190,10 @@ func (m *Metrics) registerCluster(s Sources) {
 			return countMembers(o, func(m *membership.MemberStatus) bool { return m.Up })
 		}},
 		{"gatehouse_cluster_voters", "Nodes that have a vote.", func(o *membership.Overview) float64 {
-			return countMembers(o, func(m *membership.MemberStatus) bool { return m.Role != "joining" })
+			return countMembers(o, func(m *membership.MemberStatus) bool { return m.Votes() })
+		}},
+		{"gatehouse_cluster_inference_node", "Whether this node is an inference node, which never votes.", func(o *membership.Overview) float64 {
+			return countMembers(o, func(m *membership.MemberStatus) bool { return m.NoVote && m.Node == s.Members.Node })
 		}},
 		{"gatehouse_cluster_quorum", "Whether a majority of the voters answers.", func(o *membership.Overview) float64 { return boolToFloat(o.Quorum) }},
 		{"gatehouse_cluster_clock_skew_seconds", "The largest difference between this node's clock and another's.", func(o *membership.Overview) float64 {

@@ -21,6 +21,7 @@ func sharedMetrics() []string {
 	return []string{
 		"gatehouse_info", "gatehouse_sealed", "gatehouse_disk_full", "gatehouse_gallery_ready", "gatehouse_certificate_expiry_seconds",
 		"gatehouse_raft_leader", "gatehouse_cluster_members", "gatehouse_cluster_members_up", "gatehouse_cluster_voters", "gatehouse_cluster_quorum",
+		"gatehouse_cluster_inference_node",
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -67,6 +68,9 @@ type Config struct {
 	State   *state.State
 	Raft    Raft
 	Members Members
+	// Keepers returns the other members whose copy of a new key-ring counts, and how many of them must have it. If it is
+	// nil, any one of Members will do.
+	Keepers func() (nodes []string, copies int)
 	// Stop is called with a disk.ErrSync that no local caller would see. The process must then exit.
 	Stop func(error)
 	Log  *slog.Logger
@@ -301,13 +305,21 @@ func (c *Distributor) CommitChange(ctx context.Context, prepare func() (*keys.Ri
 	return c.Keys.Adopt(next.File, next.Sum)
 }
 
-// stageAndPropose sends a change to the other members, and proposes it once at least one has stored it.
+// stageAndPropose sends a change to the other members, and proposes it once enough of them have stored it.
 func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, next *keys.RingChange) error {
 	if err := c.Keys.Stage(next.File, next.Sum); err != nil {
 		return err
 	}
 	others := c.Members.Others()
-	sent := make(chan error, len(others))
+	keepers, lacking := others, min(1, len(others))
+	if c.Keepers != nil {
+		keepers, lacking = c.Keepers()
+	}
+	type result struct {
+		node string
+		err  error
+	}
+	sent := make(chan result, len(others))
 	for _, node := range others {
 		go func() {
 			ctx, cancel := context.WithTimeout(ctx, sendTimeout)
@@ -316,24 +328,27 @@ func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, n
 			if err != nil {
 				err = fmt.Errorf("node %s: %w", node, err)
 			}
-			sent <- err
+			sent <- result{node, err}
 		}()
 	}
 	var failed []error
 	var late <-chan time.Time
 	for waits := len(others); waits > 0; waits-- {
+		if lacking <= 0 && late == nil {
+			late = time.After(stragglerWait)
+		}
 		select {
-		case err := <-sent:
-			if err != nil {
-				failed = append(failed, err)
-			} else if late == nil {
-				late = time.After(stragglerWait)
+		case r := <-sent:
+			if r.err != nil {
+				failed = append(failed, r.err)
+			} else if slices.Contains(keepers, r.node) {
+				lacking--
 			}
 		case <-late:
 			waits = 1 // stop waiting
 		}
 	}
-	if len(others) > 0 && len(failed) == len(others) {
+	if lacking > 0 {
 		return errors.Join(problem.New(problem.Unavailable, "no other member has stored the new key-ring").WithCause(errors.Join(failed...)),
 			c.Keys.Unstage(next.Sum))
 	}

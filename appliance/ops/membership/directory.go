@@ -82,6 +82,7 @@ type Member struct {
 	Key      string `json:"key"` // SHA-256 of its public key, hex
 	Removed  bool   `json:"removed,omitempty"`
 	Draining bool   `json:"draining,omitempty"`
+	NoVote   bool   `json:"no_vote,omitempty"` // an inference node
 }
 
 // conflictsWith reports whether the member has this address or this non-empty name.
@@ -93,7 +94,7 @@ const directoryFormat = 1
 
 func membersFromRows(rows []*command.Member) (all []Member) {
 	for _, m := range rows {
-		all = append(all, Member{m.Id, m.Name, m.Address, hex.EncodeToString(m.Key), m.RemovedNs != 0, m.Draining})
+		all = append(all, Member{m.Id, m.Name, m.Address, hex.EncodeToString(m.Key), m.RemovedNs != 0, m.Draining, m.NoVote})
 	}
 	return all
 }
@@ -317,6 +318,26 @@ func (d *Directory) Others(node string) (all []string) {
 		}
 	}
 	return all
+}
+
+// Keepers returns the other members on which node stores new data before it commits it, and how many of them must
+// have it. Data needs two copies if the cluster has two such members, and a copy on an inference node does not count.
+func (d *Directory) Keepers(node string) (others []string, copies int) {
+	copies = 1
+	for _, m := range d.All() {
+		switch {
+		case m.Node == node && m.NoVote:
+			copies = 2
+		case m.Node != node && !m.NoVote && !m.Removed:
+			others = append(others, m.Node)
+		}
+	}
+	return others, min(copies, len(others))
+}
+
+// IsInferenceNode reports whether a member never votes.
+func (d *Directory) IsInferenceNode(node string) bool {
+	return slices.ContainsFunc(d.All(), func(m Member) bool { return m.Node == node && m.NoVote })
 }
 
 // Name returns a member's display name, or its ID if it has none.

@@ -84,6 +84,7 @@ func (s *Service) Handle(mux *http.ServeMux) {
 	})
 	mux.HandleFunc("POST "+certificatePath, s.serveCertificate)
 	mux.HandleFunc("POST "+transferPath, s.serveTransfer)
+	mux.HandleFunc("POST "+resizePath, s.serveResize)
 	mux.HandleFunc("POST "+addressPath, s.serveAddress)
 }
 
@@ -200,6 +201,9 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 	key := pki.Fingerprint(cert)
 	e := &command.Event{Action: string(audit.NodeMemberJoin), ObjectType: "node", ObjectId: a.Node, Result: string(audit.OK),
 		Facts: map[string]string{"address": a.Address, "invitation": a.Invitation, "release": a.Release}}
+	if invitation.NoVote {
+		e.Facts["no_vote"] = "true"
+	}
 	issued := &command.Event{Action: string(audit.KeyCertificateIssue), ObjectType: "node", ObjectId: a.Node, ObjectSha256: key[:], Result: string(audit.OK)}
 	_, err = s.Propose(ctx, access.Caller{}, command.Type_JOIN, &command.Join{Invitation: a.Invitation, Member: &command.Member{
 		Id: a.Node, Name: a.Name, Address: a.Address, Key: key[:], Release: a.Release, Commands: a.Commands}}, nil, e, issued)

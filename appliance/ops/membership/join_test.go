@@ -136,7 +136,7 @@ func TestSevenMembers(t *testing.T) {
 		}
 		refused(t, err, "at most 7")
 	}
-	if _, err := a.Invite(t.Context(), access.Caller{}, ""); !errors.Is(err, problem.New(problem.ClusterState, "")) {
+	if _, err := a.Invite(t.Context(), access.Caller{}, "", false); !errors.Is(err, problem.New(problem.ClusterState, "")) {
 		t.Errorf("an eighth is invited: %v", err)
 	}
 	// One of them may be replaced.

@@ -61,7 +61,7 @@ func (s *Service) reconcileMembers(ctx context.Context) error {
 
 // promoteReadyNodes promotes caught-up nodes to voters. It keeps the number of voters odd, because adding one
 // voter to an odd number does not increase fault tolerance. While a voter is down, only its replacement is
-// promoted.
+// promoted. An inference node is never promoted; once it has caught up, the node that it replaces is removed.
 func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Server, rows []*command.Member) error {
 	voters, down := 0, 0
 	var ready []*command.Member
@@ -83,8 +83,11 @@ func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Serve
 			if !s.IsUp(v.ID) {
 				down++
 			}
-		case i >= 0 && s.watch.get(v.ID).caughtUp >= stablePolls:
+		case i < 0 || s.watch.get(v.ID).caughtUp < stablePolls:
+		case !rows[i].NoVote:
 			ready = append(ready, rows[i])
+		case slices.ContainsFunc(rows, func(m *command.Member) bool { return m.Id == rows[i].Replaces && m.RemovedNs == 0 }):
+			return replace(rows[i])
 		}
 	}
 	for _, m := range ready {

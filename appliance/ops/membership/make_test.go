@@ -259,7 +259,7 @@ func (n *node) invited(t testing.TB, replaces string) *membership.Token {
 	var token *membership.Token
 	testwait.For(t, "an invitation", func() bool {
 		var err error
-		if token, err = n.Invite(t.Context(), access.Caller{}, replaces); !errors.Is(err, cluster.ErrUnavailable) {
+		if token, err = n.Invite(t.Context(), access.Caller{}, replaces, false); !errors.Is(err, cluster.ErrUnavailable) {
 			must(t, err)
 		}
 		return err == nil

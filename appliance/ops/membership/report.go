@@ -32,6 +32,10 @@ type Report struct {
 	Clock    time.Time `json:"clock"`
 	Commands uint32    `json:"commands"`
 	Stalled  bool      `json:"disk_stalled"`
+	// Service is the mean duration of its recent jobs, and Sizing holds its workers and devices. Earlier releases send
+	// neither.
+	Service time.Duration `json:"service_ns,omitempty"`
+	Sizing  *Sizing       `json:"sizing,omitempty"`
 	// API is the node's client address, https://HOST:PORT, and APICertificate is its server certificate in
 	// DER. Earlier releases send neither.
 	API            string `json:"api,omitempty"`

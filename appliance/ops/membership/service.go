@@ -55,6 +55,8 @@ type Config struct {
 	Directory *Directory
 	// Local returns this node's own report.
 	Local func() Report
+	// ResizeLocal changes this node's workers and devices on behalf of a caller.
+	ResizeLocal func(context.Context, access.Caller, Capacity) (*Sizing, error)
 	// OnLost is called on the leader, every second, for each member that is removed or whose jobs must be
 	// reassigned.
 	OnLost func(ctx context.Context, node string)
@@ -147,8 +149,9 @@ func (s *Service) proposeAsNode(ctx context.Context, t command.Type, payload pro
 	return err
 }
 
-// Invite returns a token with which one node can join, optionally replacing a member.
-func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string) (*Token, error) {
+// Invite returns a token with which one node can join, optionally replacing a member. The node is an inference node if
+// noVote is set, or if it replaces one.
+func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string, noVote bool) (*Token, error) {
 	if err := s.Raft.Read(ctx); err != nil {
 		return nil, err
 	}
@@ -161,7 +164,16 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string) 
 		if err != nil {
 			return nil, err
 		}
-		replaces = m.Node
+		if noVote && !m.NoVote {
+			return nil, problem.New(problem.BadValue, "an inference node cannot replace %s, because the cluster would lose a vote", s.Directory.Name(m.Node)).
+				WithField("no_vote")
+		}
+		replaces, noVote = m.Node, m.NoVote
+	}
+	if noVote { // an earlier release would promote the node
+		if err := s.requireVersion(inferenceVersion, "an inference node"); err != nil {
+			return nil, err
+		}
 	}
 	t := &Token{Cluster: s.Cluster, Invitation: s.NewID(id.Invitation), Secret: make([]byte, secretSize), Expires: s.Now().Add(InvitationTTL).UTC()}
 	if err := t.pinCAs(row); err != nil {
@@ -171,7 +183,7 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string) 
 		return nil, err
 	}
 	for _, m := range s.Directory.All() {
-		if m.Removed || m.Node == replaces {
+		if m.Removed || m.NoVote || m.Node == replaces {
 			continue
 		}
 		key, err := memberKeyPin(&m)
@@ -186,12 +198,29 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string) 
 	if replaces != "" {
 		e.Facts["replaces"] = replaces
 	}
-	_, err = s.Propose(ctx, withoutTenant(c), command.Type_INVITE,
-		&command.Invite{Invitation: &command.Invitation{Id: t.Invitation, Secret: sum[:], ExpiresNs: t.Expires.UnixNano(), Replaces: replaces}}, nil, e)
+	if noVote {
+		e.Facts["no_vote"] = "true"
+	}
+	i := &command.Invitation{Id: t.Invitation, Secret: sum[:], ExpiresNs: t.Expires.UnixNano(), Replaces: replaces, NoVote: noVote}
+	_, err = s.Propose(ctx, withoutTenant(c), command.Type_INVITE, &command.Invite{Invitation: i}, nil, e)
 	if err != nil {
 		return nil, err
 	}
 	return t, nil
+}
+
+// inferenceVersion is the command version that introduced inference nodes.
+const inferenceVersion = 5
+
+// requireVersion returns an error unless the command version that a feature needs is active.
+func (s *Service) requireVersion(version uint32, feature string) error {
+	return s.view(func(v *state.View) error {
+		if v.Version() >= uint64(version) {
+			return nil
+		}
+		return problem.New(problem.ClusterState, "%s is not possible until the upgrade is finalised", feature).
+			WithAdvice("upgrade all nodes, then run 'gatehouse cluster finalise'")
+	})
 }
 
 // withoutTenant returns c with its tenant cleared, for actions that concern the whole cluster.
@@ -199,6 +228,7 @@ func withoutTenant(c access.Caller) access.Caller { c.Tenant = ""; return c }
 
 // findMember returns the current member with this ID or name.
 func (s *Service) findMember(node string) (*Member, error) {
+	s.Directory.UpdateFromState(s.State) // the directory follows the state with a delay
 	all := s.Directory.All()
 	i := slices.IndexFunc(all, func(m Member) bool { return !m.Removed && (m.Node == node || m.Name != "" && m.Name == node) })
 	if i < 0 {

@@ -37,7 +37,7 @@ type Overview struct {
 // MemberStatus is the status of one member.
 type MemberStatus struct {
 	Member
-	Role   string // leader, voter, joining
+	Role   string // leader, voter, joining, inference
 	Up     bool
 	Seen   time.Time // last response; zero if there was none since this node started
 	Report Report
@@ -49,6 +49,9 @@ type MemberStatus struct {
 	Commands uint32
 	Replaces string // name of the member that it will replace, if any
 }
+
+// Votes reports whether the member counts for the quorum.
+func (m *MemberStatus) Votes() bool { return m.Role == "leader" || m.Role == "voter" }
 
 // warnSkew is the clock difference that causes a warning. It is chosen to be far more than servers with NTP
 // differ by.
@@ -101,10 +104,12 @@ func (s *Service) Overview() (*Overview, error) {
 			m.Role = "leader"
 		case at >= 0 && servers[at].Voter:
 			m.Role = "voter"
+		case k.NoVote:
+			m.Role = "inference"
 		default:
 			m.Role = "joining"
 		}
-		if m.Role != "joining" {
+		if m.Votes() {
 			voters++
 			if m.Up {
 				up++
@@ -181,6 +186,9 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 			name = m.Node
 		}
 		switch {
+		case !m.Up && m.NoVote:
+			say("the inference node %s does not answer. The other nodes take its verifications, but an erasure cannot reach its disk: check that "+
+				"server. If it will not come back, run 'gatehouse cluster remove %s' and wipe its disk.", name, name)
 		case !m.Up:
 			say("%s does not answer: check that server. If it will not come back, run 'gatehouse cluster replace %s'.", name, name)
 		case m.Report.Sealed:
@@ -204,10 +212,10 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 			say("the certificate of %s expires on %s and has not been renewed: see the log there.", name, m.Expiry.UTC().Format(time.DateOnly))
 		}
 		switch {
-		case m.Role != "joining":
+		case m.Votes():
 		case m.Replaces != "":
 			say("%s has joined. It replaces %s in about ten seconds.", name, m.Replaces)
-		default:
+		case !m.NoVote:
 			joining++
 		}
 		if m.Commands < command.Version {
@@ -251,6 +259,9 @@ func (s *Service) Transfer(ctx context.Context, c access.Caller, node string) er
 		m, err := s.findMember(node)
 		if err != nil {
 			return err
+		}
+		if m.NoVote {
+			return problem.New(problem.ClusterState, "%s is an inference node, which never leads: choose a voter", s.Directory.Name(m.Node))
 		}
 		if node = m.Node; node == s.Raft.Status().Leader {
 			return problem.New(problem.ClusterState, "the node is already the leader")

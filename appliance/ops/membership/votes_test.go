@@ -68,7 +68,7 @@ func TestReplace(t *testing.T) {
 	lost := h.others(t)[0]
 	lost.stop()
 	testwait.For(t, "the leader sees it", func() bool { return !h.lead(t).IsUp(lost.id) })
-	if _, err := h.lead(t).Invite(t.Context(), access.Caller{}, "nobody"); !errors.Is(err, problem.New(problem.NotFound, "")) {
+	if _, err := h.lead(t).Invite(t.Context(), access.Caller{}, "nobody", false); !errors.Is(err, problem.New(problem.NotFound, "")) {
 		t.Errorf("a node takes the place of nobody: %v", err)
 	}
 	d := h.join(t, "d", lost.name) // by its name

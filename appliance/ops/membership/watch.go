@@ -52,6 +52,8 @@ type peerState struct {
 	caughtUp int       // consecutive polls in which it was caught up
 	idle     int       // consecutive polls in which it accepted no jobs: sealed, or still starting
 	err      error
+	// assignedUntil is when it will have done the jobs that this node has assigned to it since the report.
+	assignedUntil time.Time
 	// refused is set if the member rejected this node when it was last reached. Other errors do not clear it,
 	// because a connection may end before the TLS alert arrives.
 	refused bool
@@ -188,7 +190,7 @@ func (s *Service) recordPoll(node string, r *Report, err error) {
 	if before >= downAfterPolls {
 		s.Log.Info("a node answers", "node", node, "name", s.Directory.Name(node))
 	}
-	o.report, o.at, o.missed = *r, s.Now(), 0
+	o.report, o.at, o.missed, o.assignedUntil = *r, s.Now(), 0, time.Time{}
 	if r.Sealed || r.Workers == 0 {
 		o.idle++
 	} else {

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"gatehouse/appliance/ops/membership"
@@ -26,7 +27,7 @@ func (v *requestContext) showCluster() error {
 		return err
 	}
 	p.Verdict, p.Why = clusterVerdict(o)
-	if len(o.Members) == 1 {
+	if !slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return !m.NoVote && m.Node != o.Leader }) {
 		p.Advice = append(p.Advice, "with two more nodes, one may fail: run 'gatehouse cluster invite'.")
 	}
 	for i := range o.Members {
@@ -50,7 +51,10 @@ func clusterVerdict(o *membership.Overview) (ui.Verdict, string) {
 	ill := ""
 	for i := range o.Members {
 		m := &o.Members[i]
-		if m.Role != "joining" {
+		if m.NoVote { // the cluster does not depend on it; the table and the advice show its problems
+			continue
+		}
+		if m.Votes() {
 			voters++
 			if m.Up {
 				up++

@@ -207,6 +207,7 @@ func TestExamples(t *testing.T) {
 	send(admin, "inviteNode", nil).Want(t, 201)
 	send(admin, "transferLeadership", nil).Refused(t, "cluster-state") // the cluster has one node
 	self := admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).Text(t, "leader")
+	send(admin, "resizeMember", map[string]string{"member": self}).Want(t, 200)
 	send(admin, "changeMember", map[string]string{"member": self}).Want(t, 200)
 	secret, err := backup.NewSecret(rand.Reader)
 	if err != nil {

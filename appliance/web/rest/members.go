@@ -77,6 +77,9 @@ func memberResponse(m *membership.MemberStatus) api.Member {
 	out.SeenAt, out.Release, out.AppliedIndex, out.StateHash, out.Lag = &seen, ptrOrNil(r.Release), p(int64(r.Applied)), ptrOrNil(r.Hash), p(int64(m.Lag))
 	out.Sealed, out.JobsWaiting, out.JobsRunning, out.DiskFreeBytes, out.DiskFull = &r.Sealed, &r.Waiting, &r.Running, p(int64(r.Free)), &r.Full
 	out.Missing, out.ClockSkewMs = &r.Missing, p(m.Skew.Milliseconds())
+	if r.Sizing != nil {
+		out.Sizing = sizingResponse(r.Sizing)
+	}
 	if r.API != "" {
 		certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: r.APICertificate}))
 		out.Api, out.ApiCertificate = &r.API, &certificate
@@ -90,7 +93,7 @@ func (s *Server) InviteNode(w http.ResponseWriter, r *http.Request) {
 		if _, err := readJSON(r, &in); err != nil {
 			return err
 		}
-		t, err := s.Members.Invite(r.Context(), c, derefString(in.Replaces))
+		t, err := s.Members.Invite(r.Context(), c, derefString(in.Replaces), in.NoVote != nil && *in.NoVote)
 		if err != nil {
 			return err
 		}
@@ -153,6 +156,39 @@ func (s *Server) ChangeMember(w http.ResponseWriter, r *http.Request, node strin
 		}
 		return s.writeCluster(w)
 	})
+}
+
+func (s *Server) ResizeMember(w http.ResponseWriter, r *http.Request, node string) {
+	s.handle(w, r, func(c access.Caller) error {
+		var in api.CapacityChange
+		if _, err := readJSON(r, &in); err != nil {
+			return err
+		}
+		var change membership.Capacity
+		if in.Workers == nil && in.Devices == nil {
+			return problem.New(problem.BadValue, "there is nothing to change: set workers or devices")
+		}
+		if in.Workers != nil {
+			if change.Workers = *in.Workers; change.Workers < 1 {
+				return problem.New(problem.BadValue, "a node needs at least one worker").WithField("workers")
+			}
+		}
+		if in.Devices != nil {
+			if change.Devices = *in.Devices; len(change.Devices) == 0 {
+				return problem.New(problem.BadValue, "a node needs at least one device, such as cpu").WithField("devices")
+			}
+		}
+		sizing, err := s.Members.Resize(r.Context(), c, node, change)
+		if err != nil {
+			return err
+		}
+		return writeJSON(w, http.StatusOK, sizingResponse(sizing))
+	})
+}
+
+func sizingResponse(s *membership.Sizing) *api.Sizing {
+	return &api.Sizing{Current: api.Capacity{Workers: s.Current.Workers, Devices: s.Current.Devices},
+		Configured: api.Capacity{Workers: s.Configured.Workers, Devices: s.Configured.Devices}}
 }
 
 func (s *Server) RemoveMember(w http.ResponseWriter, r *http.Request, node string) {

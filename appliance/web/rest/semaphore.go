@@ -8,21 +8,21 @@ import (
 // fairSemaphore limits how many expensive operations run at once. Because a slow caller keeps its slot, no
 // caller may hold more than half of them.
 type fairSemaphore struct {
-	limit int
+	limit func() int
 
 	mu    sync.Mutex
 	total int
 	held  map[string]int // slots per caller
 }
 
-func newFairSemaphore(most int) *fairSemaphore {
+func newFairSemaphore(most func() int) *fairSemaphore {
 	return &fairSemaphore{limit: most, held: map[string]int{}}
 }
 
 func (p *fairSemaphore) tryAcquire(who string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.total >= p.limit || p.held[who] >= (p.limit+1)/2 {
+	if limit := p.limit(); p.total >= limit || p.held[who] >= (limit+1)/2 {
 		return false
 	}
 	p.total++

@@ -4,7 +4,7 @@ import "testing"
 
 // One client gets at most half of the slots.
 func TestPlacesAreShared(t *testing.T) {
-	s := newFairSemaphore(4)
+	s := newFairSemaphore(func() int { return 4 })
 	enter := func(client string, want bool) {
 		t.Helper()
 		if s.tryAcquire(client) != want {
@@ -26,7 +26,7 @@ func TestPlacesAreShared(t *testing.T) {
 	if s.total != 0 || len(s.held) != 0 {
 		t.Errorf("left: %d, %v", s.total, s.held)
 	}
-	one := newFairSemaphore(1)
+	one := newFairSemaphore(func() int { return 1 })
 	if !one.tryAcquire("a") || one.tryAcquire("a") || one.tryAcquire("b") {
 		t.Errorf("of one place: %v", one.held)
 	}

@@ -167,6 +167,9 @@ type ServerInterface interface {
 	// ChangeMember Change a node's address, or whether it takes work
 	// (PUT /v1/cluster/members/{member})
 	ChangeMember(w http.ResponseWriter, r *http.Request, member string)
+	// ResizeMember Change the workers or devices of a running node
+	// (PUT /v1/cluster/members/{member}/capacity)
+	ResizeMember(w http.ResponseWriter, r *http.Request, member string)
 	// TransferLeadership Transfer leadership to another node
 	// (POST /v1/cluster/transfer)
 	TransferLeadership(w http.ResponseWriter, r *http.Request)
@@ -2371,6 +2374,32 @@ func (siw *ServerInterfaceWrapper) ChangeMember(w http.ResponseWriter, r *http.R
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ChangeMember(w, r, member)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ResizeMember operation middleware
+func (siw *ServerInterfaceWrapper) ResizeMember(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "member" -------------
+	var member string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "member", r.PathValue("member"), &member, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "member", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ResizeMember(w, r, member)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -6882,6 +6911,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/invitations", wrapper.InviteNode)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/cluster/members/{member}", wrapper.RemoveMember)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/cluster/members/{member}", wrapper.ChangeMember)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/cluster/members/{member}/capacity", wrapper.ResizeMember)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/transfer", wrapper.TransferLeadership)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/connectors", wrapper.ListConnectors)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/connectors/{connector}/secrets", wrapper.DropConnectorSecret)

@@ -80,7 +80,7 @@ type Config struct {
 	Fatal func(error)
 	// MaxStandaloneOps limits concurrent standalone operations, such as face comparisons. Further requests get status
 	// 429.
-	MaxStandaloneOps int
+	MaxStandaloneOps func() int
 }
 
 // Server implements the generated interface.
@@ -101,8 +101,8 @@ func New(c Config, denied func(access.Caller)) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Server{Config: c, denied: denied, standaloneOps: newFairSemaphore(max(1, c.MaxStandaloneOps)), forms: memoryBudget{limit: formMemory()},
-		exports: newFairSemaphore(maxConcurrentExports), texts: texts}, nil
+	return &Server{Config: c, denied: denied, standaloneOps: newFairSemaphore(c.MaxStandaloneOps), forms: memoryBudget{limit: formMemory()},
+		exports: newFairSemaphore(func() int { return maxConcurrentExports }), texts: texts}, nil
 }
 
 // Register adds the handlers of all operations to a router.

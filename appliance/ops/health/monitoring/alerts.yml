@@ -4,7 +4,7 @@ groups:
   - name: gatehouse
     rules:
       - alert: GatehouseNoMajority
-        expr: max(gatehouse_cluster_quorum) < 1 or sum(up{job="gatehouse"}) <= count(up{job="gatehouse"}) / 2
+        expr: max(gatehouse_cluster_quorum) < 1 or sum(up{job="gatehouse"} unless on(instance) last_over_time(gatehouse_cluster_inference_node[7d]) == 1) <= count(up{job="gatehouse"} unless on(instance) last_over_time(gatehouse_cluster_inference_node[7d]) == 1) / 2
         for: 30s
         labels: {severity: critical}
         annotations:

@@ -47,6 +47,16 @@ func (c *Call) NodeEngineConfig() (config engine.Config, builtin []*pack.Pack, e
 	return config, builtin, err
 }
 
+// PrepareForGPUs makes config use the runtime of the CUDA pack although it has no GPU, so that one can be added later.
+// It may restart the process.
+func (c *Call) PrepareForGPUs(config *engine.Config) error {
+	library, err := c.cudaRuntime()
+	if err == nil {
+		config.Runtime.Runtime = library
+	}
+	return err
+}
+
 func (c *Call) engineConfig(openPack func() (*pack.Pack, error)) (none engine.Config, err error) {
 	if c.Workers < 0 {
 		return none, fmt.Errorf("%w: --workers must be at least 1, not %d; leave it out for the default", ErrUsage, c.Workers)

@@ -16,7 +16,7 @@ import (
 
 func ClusterCommands() []cli.Command {
 	return []cli.Command{
-		clusterStatusCommand(), clusterInviteCommand(), clusterJoinCommand(), clusterTransferCommand(), clusterDrainCommand(),
+		clusterStatusCommand(), clusterInviteCommand(), clusterJoinCommand(), clusterTransferCommand(), clusterDrainCommand(), clusterResizeCommand(),
 		clusterSetAddressCommand(), clusterReplaceCommand(), clusterRemoveCommand(), clusterFinaliseCommand(),
 		clusterRenewCommand(), clusterRotateAuthorityCommand(),
 	}
@@ -38,15 +38,24 @@ survives the loss of any one of them. In a cluster of two nodes, the second node
 copy of the data but does not vote. If both nodes voted, losing either one would stop
 the cluster.
 
+With --no-vote, the new node is an inference node: it takes verifications, but never
+votes or leads, so the cluster keeps working without it. It holds the keys and all data
+like any other node, and must be protected like one.
+
 Example:
-  gatehouse cluster invite`,
+  gatehouse cluster invite
+  gatehouse cluster invite --no-vote`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			noVote := fs.Bool("no-vote", false, "invite an inference node, which takes verifications and never votes")
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				if err := cli.CheckArgs(args); err != nil {
 					return err
 				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) { return n.Invite(ctx, api.InvitationRequest{}) },
-					describeInvitation)
+				var r api.InvitationRequest
+				if *noVote { // an earlier release refuses the field
+					r.NoVote = noVote
+				}
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) { return n.Invite(ctx, r) }, describeInvitation)
 			}
 		},
 	}
@@ -68,7 +77,7 @@ func clusterReplaceCommand() cli.Command {
 Prints a join token, as 'gatehouse cluster invite' does. The node that joins with this
 token replaces NODE (an id or a name). Once the new node has all the data and has been
 stable for ten seconds, it becomes a voter and NODE is removed. NODE does not need to be
-running.
+running. The replacement of an inference node is an inference node.
 
 If the new server has the same name or address as NODE, shut down NODE first. NODE is
 then removed as soon as the new server joins.

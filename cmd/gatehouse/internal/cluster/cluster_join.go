@@ -28,7 +28,8 @@ listen on a different address.
 Then start the node with 'gatehouse run --data DIR'. Add --listen and --name, so that
 clients on other machines can connect. The node fetches the state and the pictures from
 the other nodes. It becomes a voter once it has all the data and has been stable for ten
-seconds. To follow the progress, run 'gatehouse cluster status --watch 2s'.
+seconds, unless it was invited with --no-vote. To follow the progress, run
+'gatehouse cluster status --watch 2s'.
 
 Exit codes: 0 joined; 1 failure, or no node of the cluster can be reached; 2 wrong
 usage; 3 TOKEN cannot be read, or the cluster rejected the node: the message says

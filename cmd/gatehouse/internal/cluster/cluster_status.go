@@ -16,9 +16,9 @@ func clusterStatusCommand() cli.Command {
 	return cli.Command{
 		Name: "cluster status", Online: true, Args: "", Summary: "show the nodes' health and any required actions",
 		Manual: `
-Prints a table of the cluster's nodes. For each node, it shows the role (leader, voter
-or joining), whether the node is reachable, how many log entries it is behind, its
-release, its workload, and any problems. Below the table it lists what you should do,
+Prints a table of the cluster's nodes. For each node, it shows the role (leader, voter,
+joining or inference), whether the node is reachable, how many log entries it is behind,
+its release, its workload, and any problems. Below the table it lists what you should do,
 most urgent first. If nothing is listed, there is nothing to do.
 
 You can ask any node. The addresses and certificates of all nodes are saved in the profile,
@@ -116,6 +116,11 @@ func describeCluster(s *api.Cluster) string {
 			fmt.Fprintf(&w, "  %s is %s\n", m.Name, m.Node)
 		}
 	}
+	for _, m := range s.Members {
+		if m.Up && m.Sizing != nil && isResized(m.Sizing) {
+			fmt.Fprintf(&w, "  %s runs with %s until it restarts\n", cli.NodeName(&m), formatCapacity(m.Sizing.Current))
+		}
+	}
 	if s.Authority != nil {
 		fmt.Fprintf(&w, "  %s\n", describeRotation(s))
 	}
@@ -129,7 +134,7 @@ func describeCluster(s *api.Cluster) string {
 func isMajorityUp(s *api.Cluster) bool {
 	voters, up := 0, 0
 	for _, m := range s.Members {
-		if m.Role != api.MemberRoleJoining {
+		if m.Role == api.MemberRoleLeader || m.Role == api.MemberRoleVoter {
 			voters++
 			if m.Up {
 				up++

@@ -42,6 +42,9 @@ What to do, while no node of the cluster is running:
  5. Add new servers: 'gatehouse cluster invite'. Send auditors the new keys:
     'gatehouse audit trust'.
 
+Inference nodes take the same steps and stay inference nodes, so at least one other node
+must remain.
+
 NEVER START A LOST NODE AGAIN with its old directory. Two lost nodes could still form a
 majority of the old cluster, and would make decisions in parallel with the new cluster.
 
@@ -129,10 +132,18 @@ func readPeers(path string) ([]offline.Survivor, error) {
 	return offline.ParsePeers(b)
 }
 
+func listSurvivors(p *offline.RecoveryResult) string {
+	all := strings.Join(p.Voters, ", ")
+	for _, node := range p.Inference {
+		all += ", " + node + " (inference node)"
+	}
+	return all
+}
+
 func describePlan(p *offline.RecoveryResult) string {
 	var w strings.Builder
 	fmt.Fprintf(&w, "cluster    %s\nthis node  %s, entry %d of term %d, known to be committed up to %d\n", p.Cluster, p.Node, p.Index, p.Term, p.Applied)
-	fmt.Fprintf(&w, "remaining  %s\nlost       %s\n", strings.Join(p.Voters, ", "), strings.Join(p.Lost, ", "))
+	fmt.Fprintf(&w, "remaining  %s\nlost       %s\n", listSurvivors(p), strings.Join(p.Lost, ", "))
 	if p.First == p.Node {
 		fmt.Fprintf(&w, "\nThis node has the newest entries. It keeps all of them, including the last %d, and must be started first.\n", p.Open)
 	} else {
@@ -151,5 +162,5 @@ func describeRecoveryResult(p *offline.RecoveryResult) string {
 		then = "Start it once " + p.First + " runs"
 	}
 	return fmt.Sprintf("The cluster %s now consists of %s.\nThe previous files are in %s.\n%s. Never start a lost node (%s) again with its old directory.\n",
-		p.Cluster, strings.Join(p.Voters, ", "), p.Kept, then, strings.Join(p.Lost, ", "))
+		p.Cluster, listSurvivors(p), p.Kept, then, strings.Join(p.Lost, ", "))
 }

@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"gatehouse/engine/onnx"
@@ -25,6 +27,7 @@ type gpuFaultLog struct {
 	Resting map[string]time.Time `json:"resting,omitempty"`
 
 	path string
+	mu   sync.Mutex
 }
 
 // openGPUFaultLog reads the previous process's record, and notes that this process uses devices.
@@ -57,8 +60,21 @@ func openGPUFaultLog(dir string, devices []onnx.Device, now time.Time) (*gpuFaul
 	return l, l.save()
 }
 
+// Device implements appliance.GPUs.
+func (l *gpuFaultLog) Device(gpu onnx.CUDA) onnx.Device { return gpu }
+
+// NoteInUse implements appliance.GPUs.
+func (l *gpuFaultLog) NoteInUse(names []string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.Running = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(names))), func(name string) bool { return name == "cpu" })
+	return l.save()
+}
+
 // recordExit records a requested shutdown, or a restart caused by the GPU named in lost.
 func (l *gpuFaultLog) recordExit(lost string, now time.Time) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.Running = nil
 	if lost != "" {
 		l.Resting[lost] = now.Add(gpuCooldown)

@@ -127,8 +127,10 @@ The identity provider that signs in a tenant's staff ('gatehouse help user provi
 set') must also be in a private network. If --provider-allow is set, the provider must
 be in one of the networks that it lists.
 
-The node logs to standard error. The log contains no personal data and no keys. SIGHUP
-is ignored: the node needs no signal after a log rotation or for a new certificate.
+The node logs to standard error. The log contains no personal data and no keys. The node
+needs no signal after a log rotation or for a new certificate. SIGHUP applies 'workers'
+and 'device' if they have changed in the configuration file; see also 'gatehouse help
+cluster resize'. To be able to add a GPU that way, start the node with --runtime.
 
 User: run the node as a dedicated user, not as root. To hand an existing node to another
 user, stop it and run 'chown -R USER DIR DIR.seal'.
@@ -273,6 +275,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	if err := cli.CheckArgs(args); err != nil {
 		return err
 	}
+	reload := newReloader(r.file, r.flags)
 	where, err := r.loadSettings()
 	if err != nil {
 		return err
@@ -305,6 +308,13 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	if r.config.Engine, r.config.Builtin, err = c.NodeEngineConfig(); err != nil {
 		return err
 	}
+	hasCUDA := c.CUDA.Pack != ""
+	if hasCUDA && len(r.config.Engine.Runtime.Devices) == 0 {
+		if err := c.PrepareForGPUs(&r.config.Engine); err != nil { // the CPU does not need the pack
+			hasCUDA = false
+			log.Error("no GPU can be added until the node restarts with a usable CUDA pack", "error", err)
+		}
+	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		if r.config.SBOM, err = gatehouse.SBOM(info, c.Build.Version); err != nil {
 			return err
@@ -313,14 +323,14 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	ended, lose := context.WithCancelCause(ctx) // cancelled when this process must end
 	defer lose(nil)
 	gpus := &gpuFaultLog{}
-	if devices := r.config.Engine.Runtime.Devices; len(devices) > 0 {
-		if gpus, err = openGPUFaultLog(c.CUDA.Dir, devices, time.Now()); err != nil {
+	if hasCUDA {
+		if gpus, err = openGPUFaultLog(c.CUDA.Dir, r.config.Engine.Runtime.Devices, time.Now()); err != nil {
 			return err
 		}
 		for name, until := range gpus.Resting {
 			log.Warn("GPU is not used for now: it crashed the previous process", "device", name, "until", until)
 		}
-		r.config.Engine.Runtime.SuspendedUntil = gpus.Resting
+		r.config.GPUs, r.config.Engine.Runtime.SuspendedUntil = gpus, gpus.Resting
 		r.config.Engine.Runtime.Lost = func(device string, cause error) {
 			log.Error("GPU lost: the node hands over and restarts", "device", device, "error", cause)
 			lose(gpuLostError(device))
@@ -329,11 +339,6 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	go func() {
-		for range hangup {
-			log.Info("SIGHUP is ignored: changed certificates and moved log files are noticed without it; other settings need a restart")
-		}
-	}()
 	r.config.Version, r.config.Log, r.config.Reserve = c.Build.Version, log, r.reserve<<20
 	if file := os.Getenv(clockOffsetVariable); file != "" {
 		log.Warn("the clock is shifted, for tests", "by", file)
@@ -349,6 +354,8 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 		}
 		return c.FailWithNodeCode(err)
 	}
+	reload.workers, reload.device = c.Workers, c.Device
+	go reload.run(ended, hangup, n, log)
 	r.printStartupInfo(c, n)
 	if err := notifyReady(ctx, n); err != nil {
 		log.Warn("cannot notify the service manager that the node is ready", "error", err)

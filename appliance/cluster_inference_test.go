@@ -1,0 +1,105 @@
+package appliance_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
+	"gatehouse/store/testwait"
+)
+
+// An inference node verifies, can be lost without stopping anything, and keeps its role in a recovery.
+func TestInferenceNode(t *testing.T) {
+	c := appliancetest.FoundCluster(t)
+	a, gpu := c.Nodes[0], c.JoinWith(t, "gpu", `{"no_vote":true}`)
+	op, home := a.Home.Key(t, access.Operator), a.Home
+	roles := func(want string) {
+		t.Helper()
+		var got []string
+		testwait.Until(t, func() bool {
+			got = nil
+			for _, m := range a.ClusterStatus(t).Members {
+				got = append(got, fmt.Sprint(m.Name, " ", m.Role, " ", m.Up))
+			}
+			slices.Sort(got)
+			return strings.Join(got, ", ") == want
+		}, func() string { return fmt.Sprint(want, ", not ", got) })
+	}
+	verifiesOnGPU := func() {
+		t.Helper()
+		testwait.For(t, "the inference node to take jobs", func() bool {
+			r, up := a.Appliance().Members().LastReport(gpu.ID(t))
+			return up && r.CanVerify()
+		})
+		session := assigned(t, gpu.At(op), home, a, gpu, "customer 1")
+		ended(t, op, session)
+		if node := row(t, a, home.ID, session).Node; node != gpu.ID(t) {
+			t.Errorf("%s verified it", node)
+		}
+	}
+	roles("a leader true, gpu inference true")
+	verifiesOnGPU()
+	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"workers":3}`)).Want(t, 200)
+	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"devices":["cuda:0"]}`)).Want(t, 409)
+	if there, here := gpu.Appliance().Jobs().Stats().Workers, a.Appliance().Jobs().Stats().Workers; there != 4 || here != 2 {
+		t.Errorf("%d jobs at a time there, %d here", there, here)
+	}
+
+	gpu.Appliance().Jobs().Pause()
+	waits := assigned(t, op, home, a, gpu, "customer 1")
+	(&threeNodes{Cluster: c}).kill(t, gpu)
+	op.Filled(t) // a picture needs no copy on it
+	ended(t, op, waits)
+	roles("a leader true, gpu inference false")
+	c.StartAgain(t, gpu)
+	gpu.Serving(t)
+	roles("a leader true, gpu inference true")
+
+	// A second voter, which is then lost, leaves the first without a majority.
+	b := c.Join(t, "b")
+	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), b.ID(t)) == nil })
+	roles("a leader true, b voter true, gpu inference true")
+	for _, n := range []*appliancetest.Node{gpu, b, a} {
+		(&threeNodes{Cluster: c}).kill(t, n)
+	}
+	voter, inference := survivor(t, a), survivor(t, gpu)
+	ahead := inference
+	ahead.Index, ahead.Applied = voter.Index+1, voter.Index+1
+	if _, err := offline.PlanRecovery(gpu.Data, []offline.Survivor{inference}); !errors.Is(err, offline.ErrRecovery) {
+		t.Errorf("the inference node alone: %v", err)
+	}
+	if _, err := offline.PlanRecovery(a.Data, []offline.Survivor{voter, ahead}); !errors.Is(err, offline.ErrRecovery) {
+		t.Errorf("an inference node that is ahead: %v", err)
+	}
+	for _, n := range []*appliancetest.Node{a, gpu} {
+		r, err := offline.Recover(n.Data, []offline.Survivor{voter, inference}, nil, time.Now())
+		if err != nil || !slices.Equal(r.Voters, []string{voter.Node}) || !slices.Equal(r.Inference, []string{inference.Node}) {
+			t.Fatalf("%+v, %v", r, err)
+		}
+		c.StartAgain(t, n)
+	}
+	a.Serving(t)
+	gpu.Serving(t)
+	roles("a leader true, gpu inference true")
+	verifiesOnGPU()
+
+	// The inference node is now the oldest member, but the restored node takes the place of one that may vote.
+	c.Join(t, "c")
+	from := enabled(t, a, t.TempDir(), t.TempDir())
+	heir := c.Nodes[3]
+	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), heir.ID(t)) == nil })
+	testwait.For(t, "the removal", func() bool { return heir.Home.Admin.Do(t, "DELETE", "/v1/cluster/members/a", nil).Status == 200 })
+	removed := heir.Appliance().Applied()
+	testwait.For(t, "the backup", func() bool { return heir.Appliance().Backup().Index >= removed })
+	_ = c.Ended(a) // it has exited, or is about to
+	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: from, Data: t.TempDir() + "/data", Copy: true}, time.Now())
+	if err != nil || r.Node != heir.ID(t) || !slices.Equal(r.Former, []string{gpu.ID(t)}) {
+		t.Errorf("%+v, %v", r, err)
+	}
+}

@@ -1,0 +1,100 @@
+package appliance_test
+
+import (
+	"errors"
+	"strings"
+	"sync"
+	"testing"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/ops/membership"
+	"gatehouse/engine/onnx"
+)
+
+// hostGPUs is a host whose cuda:0 is out of memory, and that has no other GPU.
+type hostGPUs struct {
+	mu    sync.Mutex
+	inUse string
+}
+
+func (h *hostGPUs) Device(gpu onnx.CUDA) onnx.Device {
+	if gpu == 0 {
+		return full{}
+	}
+	return absentGPU{gpu}
+}
+
+func (h *hostGPUs) NoteInUse(names []string) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.inUse = strings.Join(names, ",")
+	return nil
+}
+
+type absentGPU struct{ onnx.CUDA }
+
+func (absentGPU) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) {
+	return nil, errors.New("invalid device ordinal")
+}
+
+// Workers and devices change while verifications wait and run, until the node restarts.
+func TestResize(t *testing.T) {
+	var in *appliance.Node
+	host := &hostGPUs{}
+	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }),
+		appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Workers, c.GPUs = 2, host }))
+	resize := func(body string) *appliancetest.Response {
+		return n.Home.Admin.Do(t, "PUT", "/v1/cluster/members/"+n.ID(t)+"/capacity", appliancetest.JSON(body))
+	}
+	op := n.Home.Key(t, access.Operator)
+	var sessions []string
+	for _, step := range []struct {
+		body, devices string
+		status, jobs  int
+	}{
+		{`{"workers":4}`, "", 200, 5},
+		{`{"workers":1,"devices":["cuda:0","cpu"]}`, "cpu,cuda:0", 200, 18},
+		{`{"workers":9,"devices":["cuda:1"]}`, "cpu,cuda:0", 409, 18},
+		{`{"devices":["cpu"]}`, "cpu", 200, 2},
+	} {
+		sessions = append(sessions, op.Filled(t))
+		op.Do(t, "POST", "/v1/sessions/"+sessions[len(sessions)-1]+"/submit", nil).Want(t, 202)
+		resize(step.body).Want(t, step.status)
+		host.mu.Lock()
+		if got := in.Jobs().Stats().Workers; got != step.jobs || host.inUse != step.devices {
+			t.Errorf("%s: %d jobs at a time on %q", step.body, got, host.inUse)
+		}
+		host.mu.Unlock()
+	}
+	for _, session := range sessions {
+		ended(t, op, session)
+	}
+	for _, bad := range []string{`{}`, `{"workers":0}`, `{"workers":1025}`, `{"devices":[]}`, `{"devices":["gpu"]}`, `{"devices":["cpu","cpu"]}`} {
+		resize(bad).Want(t, 400)
+	}
+	if events := logged(t, n.Home.Admin, "log=system&action=node.resize"); len(events) != 3 {
+		t.Errorf("the audit log has %+v", events)
+	}
+	sizing := func(current, configured int) {
+		t.Helper()
+		var c api.Cluster
+		n.Home.Admin.Do(t, "GET", "/v1/cluster", nil).Want(t, 200).JSON(t, &c)
+		if s := c.Members[0].Sizing; s.Current.Workers != current || s.Configured.Workers != configured {
+			t.Errorf("%+v, want %d workers, and %d configured", s, current, configured)
+		}
+	}
+	sizing(1, 2)
+	if err := in.Reconfigure(t.Context(), membership.Capacity{Workers: 3}); err != nil {
+		t.Fatal(err)
+	}
+	sizing(3, 3)
+	n.Change(func(c *appliance.Config) { c.GPUs = nil })
+	n.Restart(t, func() {})
+	sizing(2, 2)
+	if a := resize(`{"devices":["cuda:0"]}`).Want(t, 409); !strings.Contains(string(a.Body), "--runtime") {
+		t.Errorf("%s", a.Body)
+	}
+}

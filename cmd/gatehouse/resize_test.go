@@ -1,0 +1,43 @@
+package main_test
+
+import (
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"gatehouse/store/testwait"
+)
+
+// A resize lasts until the restart and says so. A change in the configuration file is applied by SIGHUP.
+func TestResizeAndReload(t *testing.T) {
+	s, file := serve(t), filepath.Join(t.TempDir(), "gatehouse.yaml")
+	s.setUp(t)
+	s.stop(t)
+	saved(t, file, []byte("workers: 1\n"))
+	s.Flags = []string{"--config", file, "--runtime", file + ".missing"} // a broken CUDA pack must not stop a node on the CPU
+	s.start(t)
+	says := func(line, want string) {
+		t.Helper()
+		if o := s.as(t, "admin", words(line)...); !strings.Contains(o.stdout+o.stderr, want) {
+			t.Errorf("%s does not say %q: %+v", line, want, o)
+		}
+	}
+	reload := func(text, logs string) {
+		t.Helper()
+		before := strings.Count(s.log.String(), logs)
+		saved(t, file, []byte(text))
+		if err := s.Process.Signal(syscall.SIGHUP); err != nil {
+			t.Fatal(err)
+		}
+		testwait.Until(t, func() bool { return strings.Count(s.log.String(), logs) > before }, s.log.String)
+	}
+	says("cluster resize --workers 3", "After a restart it will have 1 worker and device cpu again")
+	says("cluster resize --device cuda:0", "without the CUDA pack")
+	reload("workers: 1\n", "SIGHUP is ignored")
+	reload("workers: 2\ndevice: cuda:0\n", "was not reloaded")
+	says("cluster status", "runs with 3 workers and device cpu until it restarts")
+	reload("workers: 2\n", "the node was resized")
+	says("cluster resize --device cpu", "2 workers and device cpu, as it is configured")
+	s.stop(t)
+}
