@@ -2,6 +2,7 @@ package appliance_test
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -45,7 +46,7 @@ func TestResize(t *testing.T) {
 	var in *appliance.Node
 	host := &hostGPUs{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }),
-		appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Workers, c.GPUs = 2, host }))
+		appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Workers, c.Engine.Runtime.SkipPlacement, c.GPUs = 2, true, host }))
 	resize := func(body string) *appliancetest.Response {
 		return n.Home.Admin.Do(t, "PUT", "/v1/cluster/members/"+n.ID(t)+"/capacity", appliancetest.JSON(body))
 	}
@@ -75,7 +76,8 @@ func TestResize(t *testing.T) {
 	for _, bad := range []string{`{}`, `{"workers":0}`, `{"workers":1025}`, `{"devices":[]}`, `{"devices":["gpu"]}`, `{"devices":["cpu","cpu"]}`} {
 		resize(bad).Want(t, 400)
 	}
-	if events := logged(t, n.Home.Admin, "log=system&action=node.resize"); len(events) != 3 {
+	events := slices.DeleteFunc(logged(t, n.Home.Admin, "log=system&limit=200"), func(l appliancetest.Leaf) bool { return l.Action != "node.resize" })
+	if len(events) != 3 {
 		t.Errorf("the audit log has %+v", events)
 	}
 	sizing := func(current, configured int) {

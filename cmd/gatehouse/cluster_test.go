@@ -167,7 +167,7 @@ func TestClusterOfANodeWithoutPort(t *testing.T) {
 		t.Fatalf("%+v", o)
 	}
 	all[0].has(t, "member", "node", "name", "address", "role", "up", "draining", "seen_at", "release", "applied_index", "state_hash", "lag", "sealed",
-		"jobs_waiting", "jobs_running", "disk_free_bytes", "disk_full", "missing", "clock_skew_ms", "api", "api_certificate")
+		"jobs_waiting", "jobs_running", "disk_free_bytes", "disk_full", "missing", "clock_skew_ms", "api", "api_certificate", "sizing")
 	s.as(t, "admin", "cluster", "invite", "--json").fails(t, 3, "", "gatehouse run --peer HOST:PORT")
 	s.as(t, "admin", "cluster", "rotate-authority", "--json").fails(t, 3, "", "gatehouse run --peer HOST:PORT")
 	s.as(t, "admin", "cluster", "drain", "server-9", "--json").fails(t, 3, "", "server-9")

@@ -12,7 +12,6 @@ import (
 // A resize lasts until the restart and says so. A change in the configuration file is applied by SIGHUP.
 func TestResizeAndReload(t *testing.T) {
 	s, file := serve(t), filepath.Join(t.TempDir(), "gatehouse.yaml")
-	s.setUp(t)
 	s.stop(t)
 	saved(t, file, []byte("workers: 1\n"))
 	s.Flags = []string{"--config", file, "--runtime", file + ".missing"} // a broken CUDA pack must not stop a node on the CPU
