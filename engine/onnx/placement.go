@@ -204,5 +204,5 @@ func (s *Session) rowsOn(c *gpu) []Placement {
 func (r *Runtime) cores() int {
 	r.workers.mu.Lock()
 	defer r.workers.mu.Unlock()
-	return r.Cores()
+	return r.workers.count
 }
