@@ -132,6 +132,8 @@ type matchedLine struct {
 	glyphScores
 	// shifted is true if the recogniser dropped characters, so that its positions are wrong.
 	shifted bool
+	// ink and paper hold each cell's dark and light level, once occlusion has needed them.
+	ink, paper []float32
 }
 
 // matchLines verifies recognised lines by template matching on a fixed-pitch grid. The recogniser does not
@@ -373,17 +375,16 @@ func combineScores(like mrz.Probabilities, top float64, read *mrz.Probabilities,
 // of the line.
 func (l *matchedLine) occlusion(k int) mrz.Occlusion {
 	g := &l.grid
-	var c cell
-	ink, paper := make([]float32, g.n), make([]float32, g.n)
-	for i := range g.n {
-		l.sample(g, i, 0, 0, &c)
-		slices.Sort(c[:])
-		ink[i], paper[i] = c[len(c)/20], c[len(c)*3/4]
+	if l.ink == nil {
+		var c cell
+		for i := range g.n {
+			l.sample(g, i, 0, 0, &c)
+			slices.Sort(c[:])
+			l.ink, l.paper = append(l.ink, c[len(c)/20]), append(l.paper, c[len(c)*3/4])
+		}
 	}
-	dark, light := ink[k], paper[k]
-	slices.Sort(ink)
-	slices.Sort(paper)
-	usualInk, usualPaper := ink[g.n/2], paper[g.n/2]
+	dark, light := l.ink[k], l.paper[k]
+	usualInk, usualPaper := slices.Sorted(slices.Values(l.ink))[g.n/2], slices.Sorted(slices.Values(l.paper))[g.n/2]
 	contrast := usualPaper - usualInk
 	switch {
 	case dark > usualInk+contrast/2 && light > usualPaper-contrast/4:

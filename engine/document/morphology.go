@@ -160,6 +160,19 @@ func (p greyImage) otsuThreshold() byte {
 	return byte(threshold)
 }
 
+// levelAtRank returns the value that would have the index rank if the pixels were sorted.
+func (p greyImage) levelAtRank(rank int) int {
+	var hist [256]int
+	for _, v := range p.px {
+		hist[v]++
+	}
+	level := 0
+	for rank -= hist[0]; rank >= 0 && level < 255; rank -= hist[level] {
+		level++
+	}
+	return level
+}
+
 // binarise returns an image that is 255 wherever p exceeds the threshold.
 func (p greyImage) binarise(threshold byte) greyImage {
 	out := newGreyImage(p.w, p.h)

@@ -67,7 +67,7 @@ func removeThinStrokes(p *picture.Picture, width int) *picture.Picture {
 		g.px[i] = slices.Min(p.Pix[3*i:][:3]) // Coloured ink is dark in one channel.
 	}
 	g = g.morphClose(width, width)
-	paper := int(slices.Sorted(slices.Values(g.px))[len(g.px)*2/3])
+	paper := g.levelAtRank(len(g.px) * 2 / 3)
 	out := picture.New(p.Width, p.Height)
 	for i, v := range g.px {
 		v = byte(min(max(255-3*(paper-8-int(v)), 0), 255))

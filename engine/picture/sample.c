@@ -1,6 +1,6 @@
 #include "sample.h"
 
-#include <emmintrin.h> // SSE2, which every x86-64 has
+#include <immintrin.h> // SSE2, which every x86-64 has, unless a function says AVX2
 #include <math.h>
 #include <string.h>
 
@@ -49,24 +49,99 @@ static inline void put(float *out, rgb v) {
   out[2] = v[2];
 }
 
+// bilinear returns the picture's value at a point, times weight.
+static inline rgb bilinear(const bitmap *p, double x, double y, float weight, bool replicate) {
+  const double maxx = p->width - 1, maxy = p->height - 1;
+  if (!(x >= 0 && y >= 0 && x < maxx && y < maxy)) {
+    if (!replicate)
+      return border(p, x, y, weight);
+    x = clamp(x, maxx);
+    y = clamp(y, maxy);
+  }
+  int left = x, top = y;
+  float fx = x - left, fy = y - top;
+  int64_t at = (int64_t)top * p->width + left;
+  int right = left < p->width - 1, down = top < p->height - 1 ? p->width : 0;
+  float w11 = fx * fy * weight, w10 = fy * weight - w11, w01 = fx * weight - w11, w00 = weight - w01 - w10 - w11;
+  return w00 * pixel(p, at) + w01 * pixel(p, at + right) + w10 * pixel(p, at + down) + w11 * pixel(p, at + down + right);
+}
+
+// The AVX2 functions do the arithmetic of the others in the same order, and without fused multiply-add, so that
+// a face has the same template on every processor.
+#define AVX2 __attribute__((target("avx2")))
+
+// point is a position in homogeneous coordinates.
+typedef struct {
+  double x, y, w;
+} point;
+
+// split8 splits eight coordinates into whole pixels and fractions. It returns false unless all are in [0, limit).
+AVX2 static inline bool split8(__m256d a, __m256d b, double limit, __m256i *whole, __m256 *fraction) {
+  if (_mm256_movemask_pd((__m256d)((a >= 0) & (a < limit) & (b >= 0) & (b < limit))) != 15)
+    return false;
+  __m128i i = _mm256_cvttpd_epi32(a), j = _mm256_cvttpd_epi32(b);
+  *whole = _mm256_set_m128i(j, i);
+  *fraction = _mm256_set_m128(_mm256_cvtpd_ps(b - _mm256_cvtepi32_pd(j)), _mm256_cvtpd_ps(a - _mm256_cvtepi32_pd(i)));
+  return true;
+}
+
+AVX2 static inline __m256 channel8(__m256i pixels, int c) {
+  return _mm256_cvtepi32_ps(_mm256_and_si256(_mm256_srli_epi32(pixels, 8 * c), _mm256_set1_epi32(255)));
+}
+
+// sample8 computes eight pixels of an affine warp from the samples at from, which it advances.
+AVX2 static void sample8(float *row, const bitmap *p, point *from, int all, double dx, double dy, bool replicate) {
+  const float weight = 1 / (float)all;
+  const uint8_t *above = p->pix, *below = p->pix + 3 * p->width;
+  __m256 sum[3] = {0};
+  for (point *f = from; f < from + all; f++) {
+    double x[9] = {f->x}, y[9] = {f->y};
+    for (int i = 0; i < 8; i++)
+      x[i + 1] = x[i] + dx, y[i + 1] = y[i] + dy;
+    f->x = x[8], f->y = y[8];
+    __m256i left, top;
+    __m256 fx, fy;
+    // A pixel is loaded as four bytes, so the last column is left to bilinear too.
+    if (!split8((__m256d){x[0], x[1], x[2], x[3]}, (__m256d){x[4], x[5], x[6], x[7]}, p->width - 2, &left, &fx) ||
+        !split8((__m256d){y[0], y[1], y[2], y[3]}, (__m256d){y[4], y[5], y[6], y[7]}, p->height - 1, &top, &fy)) {
+      rgb v[8];
+      for (int i = 0; i < 8; i++)
+        v[i] = bilinear(p, x[i], y[i], weight, replicate);
+      for (int c = 0; c < 3; c++)
+        sum[c] += (__m256){v[0][c], v[1][c], v[2][c], v[3][c], v[4][c], v[5][c], v[6][c], v[7][c]};
+      continue;
+    }
+    __m256i at = _mm256_add_epi32(_mm256_mullo_epi32(top, _mm256_set1_epi32(p->width)), left);
+    at = _mm256_add_epi32(at, _mm256_add_epi32(at, at));
+    __m256i p00 = _mm256_i32gather_epi32((const int *)above, at, 1), p01 = _mm256_i32gather_epi32((const int *)(above + 3), at, 1);
+    __m256i p10 = _mm256_i32gather_epi32((const int *)below, at, 1), p11 = _mm256_i32gather_epi32((const int *)(below + 3), at, 1);
+    __m256 w11 = fx * fy * weight, w10 = fy * weight - w11, w01 = fx * weight - w11, w00 = weight - w01 - w10 - w11;
+    for (int c = 0; c < 3; c++)
+      sum[c] += w00 * channel8(p00, c) + w01 * channel8(p01, c) + w10 * channel8(p10, c) + w11 * channel8(p11, c);
+  }
+  for (int i = 0; i < 8; i++)
+    put(row + 3 * i, (rgb){sum[0][i], sum[1][i], sum[2][i]});
+}
+
 void gh_sample(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t width, int32_t height,
-               const double m[9], int32_t kx, int32_t ky, int32_t replicate) {
+               const double m[9], int32_t kx, int32_t ky, int32_t replicate, bool avx2) {
   const bitmap p = {pix, width, height};
   const int affine = m[6] == 0 && m[7] == 0 && m[8] == 1, all = kx * ky;
-  const double maxx = width - 1, maxy = height - 1;
   const float weight = 1 / (float)all;
-  struct {
-    double x, y, w;
-  } from[GH_SAMPLES * GH_SAMPLES], *f;
+  point from[GH_SAMPLES * GH_SAMPLES];
   for (int k = 0; k < all; k++) {
     double u = (k % kx + 0.5) / kx - 0.5, v = y + (k / kx + 0.5) / ky - 0.5;
     from[k].x = m[0] * u + m[1] * v + m[2];
     from[k].y = m[3] * u + m[4] * v + m[5];
     from[k].w = m[6] * u + m[7] * v + m[8];
   }
-  for (int i = 0; i < n; i++) {
+  int i = 0;
+  if (avx2 && affine && (int64_t)width * height < INT32_MAX / 3)
+    for (; i + 8 <= n; i += 8)
+      sample8(row + 3 * i, &p, from, all, m[0], m[3], replicate);
+  for (; i < n; i++) {
     rgb sum = {0};
-    for (f = from; f < from + all; f++) {
+    for (point *f = from; f < from + all; f++) {
       double sx = f->x, sy = f->y;
       if (!affine) {
         sx /= f->w;
@@ -75,53 +150,62 @@ void gh_sample(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t wid
       }
       f->x += m[0];
       f->y += m[3];
-      if (!(sx >= 0 && sy >= 0 && sx < maxx && sy < maxy)) {
-        if (!replicate) {
-          sum += border(&p, sx, sy, weight);
-          continue;
-        }
-        sx = clamp(sx, maxx);
-        sy = clamp(sy, maxy);
-      }
-      int left = sx, top = sy;
-      float fx = sx - left, fy = sy - top;
-      int64_t at = (int64_t)top * width + left;
-      int right = left < width - 1, down = top < height - 1 ? width : 0;
-      float w11 = fx * fy * weight, w10 = fy * weight - w11, w01 = fx * weight - w11, w00 = weight - w01 - w10 - w11;
-      sum += w00 * pixel(&p, at) + w01 * pixel(&p, at + right) + w10 * pixel(&p, at + down) + w11 * pixel(&p, at + down + right);
+      sum += bilinear(&p, sx, sy, weight, replicate);
     }
     put(row + 3 * i, sum);
   }
 }
 
-static inline __attribute__((always_inline)) void flatten(float *restrict line, int32_t n, const uint8_t *restrict pix, int64_t stride, const gh_tap *taps, int32_t each) {
-  memset(line, 0, n * sizeof *line);
+// flatten32 computes a line 32 values at a time, whose sums stay in registers. It returns how many it has computed.
+AVX2 static int flatten32(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each) {
+  int i = 0;
+  for (; i + 32 <= n; i += 32) {
+    __m256 sum[4] = {0};
+    for (const gh_tap *t = taps; t < taps + each; t++) {
+      const uint8_t *from = pix + t->at * stride + i;
+      if (t->weight != 0)
+        for (int k = 0; k < 4; k++)
+          sum[k] += t->weight * _mm256_cvtepi32_ps(_mm256_cvtepu8_epi32(_mm_loadl_epi64((const __m128i *)(from + 8 * k))));
+    }
+    for (int k = 0; k < 4; k++)
+      _mm256_storeu_ps(line + i + 8 * k, sum[k]);
+  }
+  return i;
+}
+
+void gh_flatten(float *restrict line, int32_t n, const uint8_t *restrict pix, int64_t stride, const gh_tap *taps, int32_t each, bool avx2) {
+  const int done = avx2 ? flatten32(line, n, pix, stride, taps, each) : 0;
+  memset(line + done, 0, (n - done) * sizeof *line);
   for (const gh_tap *t = taps; t < taps + each; t++) {
     const uint8_t *from = pix + t->at * stride;
     const float weight = t->weight;
     if (weight != 0)
-      for (int i = 0; i < n; i++)
+      for (int i = done; i < n; i++)
         line[i] += weight * from[i];
   }
 }
 
-// The same values, eight at a time.
-__attribute__((target("avx2"))) static void flatten8(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each) {
-  flatten(line, n, pix, stride, taps, each);
-}
-
-void gh_flatten(float *line, int32_t n, const uint8_t *pix, int64_t stride, const gh_tap *taps, int32_t each, bool avx2) {
-  if (avx2)
-    flatten8(line, n, pix, stride, taps, each);
-  else
-    flatten(line, n, pix, stride, taps, each);
-}
-
-void gh_narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each) {
+static inline __attribute__((always_inline)) void narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each) {
   for (int i = 0; i < n; i++) {
     rgb sum = {0};
     for (int k = 0; k < each; k++, taps++)
-      sum += taps->weight * _mm_loadu_ps(line + 3 * taps->at);
+      sum += taps->weight * _mm_loadu_ps(line + 3 * (int64_t)taps->at);
     put(row + 3 * i, sum);
+  }
+}
+
+void gh_narrow(float *row, int32_t n, const float *line, const gh_tap *taps, int32_t each) {
+  switch (each) { // The compiler unrolls the usual sizes.
+  case 3:
+    narrow(row, n, line, taps, 3);
+    break;
+  case 4:
+    narrow(row, n, line, taps, 4);
+    break;
+  case 5:
+    narrow(row, n, line, taps, 5);
+    break;
+  default:
+    narrow(row, n, line, taps, each);
   }
 }

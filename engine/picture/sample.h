@@ -10,7 +10,7 @@ enum { GH_SAMPLES = 16 };
 // gh_sample computes row y: the mean of kx·ky bilinear samples from where m maps
 // each pixel to. Outside is black, or with replicate the nearest pixel.
 void gh_sample(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t width, int32_t height,
-               const double m[9], int32_t kx, int32_t ky, int32_t replicate);
+               const double m[9], int32_t kx, int32_t ky, int32_t replicate, bool avx2);
 
 // gh_tap is a source column or row and its share in a destination pixel.
 typedef struct {

@@ -3,7 +3,11 @@ package picture
 // #include "sample.h"
 import "C"
 
-import "math"
+import (
+	"math"
+
+	"golang.org/x/sys/cpu"
+)
 
 // Mode selects how a warp samples.
 type Mode int
@@ -50,10 +54,10 @@ func (p *Picture) Warp(dst []float32, t *Target, m Transform, mode Mode) {
 	p.resampleRows(t.Width, t.Height, m, mode, func(y int, row []float32) {
 		switch {
 		case t.Colour == Grey:
-			out := dst[y*t.Width:][:t.Width]
+			out, mean, std := dst[y*t.Width:][:t.Width], t.Mean[0], t.Std[0]
 			for x := range out {
-				v := row[3*x:][:3]
-				out[x] = (rgbToLuma(v[0], v[1], v[2]) - t.Mean[0]) / t.Std[0]
+				v := row[3*x : 3*x+3 : 3*x+3]
+				out[x] = (rgbToLuma(v[0], v[1], v[2]) - mean) / std
 			}
 		default:
 			at, step, plane := y*t.Width, 1, area
@@ -117,7 +121,7 @@ func (p *Picture) resampleRows(width, height int, m Transform, mode Mode, emit f
 	replicate := C.int32_t(mode & Replicate)
 	for y := range height {
 		C.gh_sample((*C.float)(&row[0]), C.int32_t(width), C.int32_t(y), (*C.uint8_t)(&p.Pix[0]), C.int32_t(p.Width), C.int32_t(p.Height),
-			(*C.double)(&m[0]), C.int32_t(kx), C.int32_t(ky), replicate)
+			(*C.double)(&m[0]), C.int32_t(kx), C.int32_t(ky), replicate, C.bool(cpu.X86.HasAVX2))
 		emit(y, row)
 	}
 }
