@@ -185,7 +185,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 			return accuracy.MRZs(ctx, r, accuracy.MRZOptions{Count: f.rows, Seed: int(f.seed), Quick: f.quick, Verbose: f.verbose})
 		},
 		"barcodes": func(ctx context.Context, r *figure.Report) error { return barcodes.Run(ctx, r, f.data) },
-		"speed":    func(ctx context.Context, r *figure.Report) error { return speed.Run(ctx, r, f.binary) },
+		"speed":    func(ctx context.Context, r *figure.Report) error { return speed.Run(ctx, r, f.binary, f.only) },
 		"service": func(ctx context.Context, r *figure.Report) error {
 			return service.Run(ctx, r, service.Options{Program: f.binary, Only: f.only, Quick: f.quick})
 		},
@@ -236,7 +236,8 @@ func (f *flags) set() *flag.FlagSet {
 		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
 			"typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed, "+
-			"again or million; of challenge tuning, the people who are otherwise left out")
+			"again or million; of speed stages, peer, throughput, overhead, decoding or program; of challenge tuning, "+
+			"the people who are otherwise left out")
 	fs.StringVar(&f.doc, "doc", "", "also write the tables into the command's section of this Markdown `FILE`, and the figures into figures.txt beside it")
 	fs.BoolVar(&f.fresh, "fresh", false, "make all templates anew instead of using the kept ones")
 	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones), or every wrong verdict (challenge)")

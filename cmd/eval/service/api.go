@@ -20,7 +20,7 @@ import (
 func apiFigures() []figure.Figure {
 	return append([]figure.Figure{
 		figure.Info("api_verifications_per_s", "per_s", 3), figure.Info("engine_verifications_per_s", "per_s", 3),
-		figure.Goal("api_over_engine", "ratio", 3, ">=", 0.9),
+		figure.Goal("api_over_engine", "ratio", 3, ">=", 0.92),
 		figure.Info("api_over_engine_by_cpu", "ratio", 3),
 	}, budgetFigures()...)
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/machine"
@@ -23,9 +24,28 @@ type benchmark struct {
 	dir     string // for files that other programs read
 }
 
-// Run measures what the engine and the built program cost on this machine.
-func Run(ctx context.Context, r *figure.Report, program string) error {
+// part is one part of the measurement. If it is confined, it runs on one core.
+type part struct {
+	name     string
+	figures  []figure.Figure
+	confined bool
+	run      func(context.Context) error
+}
+
+// Run measures what the engine and the built program cost on this machine. only names one part, or is "" for all.
+func Run(ctx context.Context, r *figure.Report, program, only string) error {
 	s := &benchmark{Report: r, program: program}
+	parts := slices.DeleteFunc([]part{
+		{"stages", stageFigures(), true, s.stages},
+		{"peer", peerFigures(), true, s.peer},
+		{"throughput", throughputFigures(), false, s.throughput},
+		{"overhead", overheadFigures(), true, s.overhead},
+		{"decoding", decodeFigures(), true, s.decode},
+		{"program", binaryFigures(), false, s.binary},
+	}, func(p part) bool { return only != "" && p.name != only })
+	if len(parts) == 0 {
+		return fmt.Errorf("--only %q: choose stages, peer, throughput, overhead, decoding or program", only)
+	}
 	if filepath.Base(s.program) == s.program {
 		s.program = "./" + s.program // a local file, not a command on PATH
 	}
@@ -44,20 +64,9 @@ func Run(ctx context.Context, r *figure.Report, program string) error {
 	}
 	fmt.Fprintf(r.Out, "%s. A selfie of %.1f MB and a passport of %.1f MB, both JPEG of %d×%d pixels.\n\n", machine.CPUModel(),
 		float64(len(s.in.Evidence.Selfie))/1e6, float64(len(s.in.Evidence.Document))/1e6, perception.LongSide, perception.ShortSide)
-	for _, part := range []struct {
-		what     string
-		figures  []figure.Figure
-		confined bool
-		run      func(context.Context) error
-	}{
-		{"stages", stageFigures(), true, s.stages},
-		{"throughput", throughputFigures(), false, s.throughput},
-		{"overhead", overheadFigures(), true, s.overhead},
-		{"decoding", decodeFigures(), true, s.decode},
-		{"the program", binaryFigures(), false, s.binary},
-	} {
+	for _, part := range parts {
 		r.Declare(part.figures...)
-		fmt.Fprintf(r.Progress, "measuring: %s\n", part.what)
+		fmt.Fprintf(r.Progress, "measuring: %s\n", part.name)
 		run := func() error { return part.run(ctx) }
 		if part.confined {
 			err = machine.Confine(1, run)
@@ -65,7 +74,7 @@ func Run(ctx context.Context, r *figure.Report, program string) error {
 			err = run()
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", part.what, err)
+			return fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
 	return nil
