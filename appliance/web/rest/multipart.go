@@ -1,6 +1,7 @@
 package rest
 
 import (
+	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -16,6 +17,10 @@ import (
 // hundred bytes; net/http would allow ten million.
 const maxPartHeader = 16 << 10
 
+// formReadAhead is how much of a form is read at once. Package multipart reads 4 KiB at a time, and in HTTP/2
+// each read of the body wakes the connection's goroutine.
+const formReadAhead = 64 << 10
+
 // formReader streams the parts of a multipart body.
 type formReader struct {
 	parts *multipart.Reader
@@ -24,7 +29,7 @@ type formReader struct {
 }
 
 func newFormReader(r *http.Request) (*formReader, error) {
-	g := &limitedBody{ReadCloser: r.Body, left: -1}
+	g := &limitedBody{Closer: r.Body, body: bufio.NewReaderSize(r.Body, formReadAhead), left: -1}
 	r.Body = g
 	parts, err := r.MultipartReader()
 	if err != nil {
@@ -123,18 +128,19 @@ func (f *formReader) fields(most map[string]int) (map[string][]byte, error) {
 
 // limitedBody fails after left bytes have been read. A negative left means no limit.
 type limitedBody struct {
-	io.ReadCloser
+	io.Closer
+	body io.Reader
 	left int
 }
 
 func (g *limitedBody) Read(p []byte) (int, error) {
 	if g.left < 0 {
-		return g.ReadCloser.Read(p)
+		return g.body.Read(p)
 	}
 	if g.left == 0 {
 		return 0, problem.New(problem.Malformed, "the form has no valid part, or a part's header is too large").WithLimit("16384 bytes")
 	}
-	n, err := g.ReadCloser.Read(p[:min(len(p), g.left)])
+	n, err := g.body.Read(p[:min(len(p), g.left)])
 	g.left -= n
 	return n, err
 }
