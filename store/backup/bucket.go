@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/url"
 	"path"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 )
 
 const (
@@ -63,8 +65,10 @@ func tlsConfig(roots *x509.CertPool, allowTLS12 bool) *tls.Config {
 
 func openBucket(host, region, bucket, folder string, a Credentials, config *tls.Config) (*Bucket, error) {
 	dial := &net.Dialer{Timeout: 10 * time.Second, Control: rejectLinkLocal}
+	// Amazon's hosts name their region. The client derives the host from the region, so the two must agree.
+	region = cmp.Or(region, s3utils.GetRegionFromURL(url.URL{Host: host}), defaultRegion)
 	c, err := minio.New(host, &minio.Options{
-		Creds: credentials.NewStaticV4(a.Key, a.Secret, ""), Secure: true, Region: cmp.Or(region, defaultRegion),
+		Creds: credentials.NewStaticV4(a.Key, a.Secret, ""), Secure: true, Region: region,
 		BucketLookup: minio.BucketLookupPath, MaxRetries: storeTries,
 		Transport: &http.Transport{
 			DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -80,6 +84,7 @@ func openBucket(host, region, bucket, folder string, a Credentials, config *tls.
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrLocation, err)
 	}
+	c.SetS3EnableDualstack(strings.Contains(host, ".dualstack.")) // the firewall admits the host that was named
 	if folder = strings.Trim(folder, "/"); folder != "" {
 		folder += "/"
 	}
