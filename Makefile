@@ -224,6 +224,12 @@ bench-cluster: assets
 bench-scale: gatehouse
 	go run ./cmd/eval scale
 
+# Send a node on this machine ten times its normal load (five minutes), or its rated load for
+# two hours. DURATION=10m shortens a run. The soak writes its samples to build/soak.csv.
+.PHONY: bench-spike bench-soak
+bench-spike bench-soak: bench-%: gatehouse
+	go run ./cmd/eval $* $(if $(DURATION),--duration $(DURATION))
+
 # Forms a new three-node cluster, runs verifications on every node and kills the leader.
 # The last line of the output reports any loss.
 cluster: gatehouse

@@ -31,6 +31,7 @@ import (
 	"gatehouse/cmd/eval/gallery"
 	"gatehouse/cmd/eval/gpu"
 	"gatehouse/cmd/eval/halfprecision"
+	"gatehouse/cmd/eval/load"
 	"gatehouse/cmd/eval/machine"
 	"gatehouse/cmd/eval/recovery"
 	"gatehouse/cmd/eval/rotation"
@@ -59,6 +60,8 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   audit      fill an audit log, search, export, verify and forward it
   cluster    commit writes, beside etcd and rqlite; takes 1 GB of disk
   scale      start a node with a million sessions, join another to it, restore it; 60 GB
+  spike      send a node ten times its normal load; five minutes
+  soak       keep a node at its rated load, and watch its memory; two hours
   keys       replace the keys of 200,000 people
   backup     kill a node and restore it: what is lost (RPO), how long it takes (RTO)
   console    decide cases in a browser, by keys alone; a queue of 100,000
@@ -160,6 +163,7 @@ type flags struct {
 	failures string
 	cluster  cluster.Options
 	scale    scale.Options
+	load     load.Options
 }
 
 func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
@@ -207,6 +211,14 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"scale": func(ctx context.Context, r *figure.Report) error {
 			f.scale.Program, f.scale.Only = f.binary, f.only
 			return scale.Run(ctx, r, f.scale)
+		},
+		"spike": func(ctx context.Context, r *figure.Report) error {
+			f.load.Program = f.binary
+			return load.Spike(ctx, r, f.load)
+		},
+		"soak": func(ctx context.Context, r *figure.Report) error {
+			f.load.Program = f.binary
+			return load.Soak(ctx, r, f.load)
 		},
 		"statistics": func(ctx context.Context, r *figure.Report) error { return statistics.Run(ctx, r, f.scale.Sessions) },
 		"keys": func(ctx context.Context, r *figure.Report) error {
@@ -263,6 +275,8 @@ func (f *flags) set() *flag.FlagSet {
 	fs.StringVar(&f.cluster.Rqlited, "rqlited", "", "rqlite's server, a `FILE`; else the one on PATH (cluster)")
 	fs.IntVar(&f.cluster.Nodes, "nodes", cluster.Nodes, "`N` nodes of each, 3 or 1; goals are for 3 (cluster)")
 	fs.IntVar(&f.scale.Sessions, "sessions", scale.Usual, "decide `N` sessions, each with a template (scale), or count them (statistics)")
+	fs.DurationVar(&f.load.Duration, "duration", 0, "send the load for this `TIME` instead of five minutes (spike) or two hours (soak)")
+	fs.Float64Var(&f.load.Rate, "rate", 0, "a normal load of `N` verifications a minute instead of one derived from the node's capacity (spike, soak)")
 	fs.BoolVar(&f.scale.Keep, "keep", false, "leave the data directories for the next run, which adds what they lack (scale)")
 	return fs
 }

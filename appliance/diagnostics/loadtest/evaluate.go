@@ -149,6 +149,7 @@ func (r *Result) evaluateRecovery(all *recorder, over int) {
 			last = float64(x.due) - p.from
 		}
 	}
+	r.Recovery = &last
 	switch {
 	case last == 0:
 		r.addFinding(what, CheckPassed, "after the overload everything was accepted, and decided within %.0f s.", late)

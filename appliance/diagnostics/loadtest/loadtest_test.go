@@ -152,7 +152,8 @@ func TestSpikes(t *testing.T) {
 		if len(due) != 5 || due[0] != 20 || due[1] != 100 || due[3] != 200 || due[4] != 20 {
 			t.Errorf("due a minute: %v", due)
 		}
-		if r.Phases[1].Refused != 0 || r.Phases[3].Refused == 0 || r.verdict("normal again within 5 s") != CheckPassed {
+		if r.Phases[1].Refused != 0 || r.Phases[3].Refused == 0 || r.Recovery == nil || r.Phases[3].P95 < r.Phases[3].P50 ||
+			r.verdict("normal again within 5 s") != CheckPassed {
 			t.Errorf("%+v %+v", r.Phases, r.Findings)
 		}
 	})

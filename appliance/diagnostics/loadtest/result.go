@@ -29,6 +29,9 @@ type Result struct {
 	Nodes    []NodeStats    `json:"nodes"`
 	Findings []Finding      `json:"findings"`
 	Slices   []Interval     `json:"slices"`
+	// Recovery is how many seconds after an overload the last verification was refused or late. It is nil if
+	// that was not measured.
+	Recovery *float64 `json:"recovery_seconds,omitempty"`
 }
 
 // StageLatency holds the latency percentiles of a stage, in milliseconds.
@@ -53,6 +56,7 @@ type PhaseResult struct {
 	Decided   float64 `json:"decided_per_minute"`
 	Refused   int     `json:"refused"`
 	P50       float64 `json:"p50_ms"`
+	P95       float64 `json:"p95_ms"`
 	P99       float64 `json:"p99_ms"`
 	from, end float64 // seconds
 	overload  bool
@@ -194,7 +198,7 @@ func (r *Result) addPhases(phases []phase, all *recorder) {
 		decided := all.filterDecided(due)
 		q := quantiles(decided, totalLatency)
 		one := PhaseResult{Name: p.name, Seconds: end - start, Due: perMinute(len(due), end-start), Decided: perMinute(len(decided), end-start),
-			P50: q(50), P99: q(99), from: start, end: end, overload: p.overload}
+			P50: q(50), P95: q(95), P99: q(99), from: start, end: end, overload: p.overload}
 		for _, x := range due {
 			if all.kinds[x.kind] == Refused {
 				one.Refused++

@@ -2,16 +2,11 @@ package service
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"math"
-	"os"
-	"os/exec"
 	"path/filepath"
 
-	"gatehouse/appliance/api"
-	"gatehouse/appliance/client"
 	"gatehouse/appliance/diagnostics/capacity"
 	"gatehouse/appliance/diagnostics/loadtest"
 	"gatehouse/cmd/eval/figure"
@@ -30,7 +25,7 @@ func (s *benchmark) capacity(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	foretold, found, err := s.foretell(ctx, n, dir)
+	foretold, found, err := s.foretell(ctx, n)
 	if err != nil {
 		return errors.Join(err, n.Kill())
 	}
@@ -48,8 +43,8 @@ func (s *benchmark) capacity(ctx context.Context) (err error) {
 	return n.Stop()
 }
 
-func (s *benchmark) foretell(ctx context.Context, n *node.Node, dir string) (foretold capacity.Estimate, found loadtest.Result, err error) {
-	monitor, tenant, err := loadProfiles(ctx, n, dir)
+func (s *benchmark) foretell(ctx context.Context, n *node.Node) (foretold capacity.Estimate, found loadtest.Result, err error) {
+	monitor, tenant, err := n.LoadProfiles(ctx)
 	if err != nil {
 		return foretold, found, err
 	}
@@ -66,40 +61,6 @@ func (s *benchmark) foretell(ctx context.Context, n *node.Node, dir string) (for
 	return foretold, found, err
 }
 
-// runJSON runs the program and decodes its JSON output. A load test's finding (exit code 1) is not an error
-// here.
 func (s *benchmark) runJSON(ctx context.Context, v any, args ...string) error {
-	c := exec.CommandContext(ctx, s.program, append(args, "--json")...)
-	c.Stderr = s.Progress
-	out, err := c.Output()
-	if exit := (*exec.ExitError)(nil); err != nil && !(errors.As(err, &exit) && exit.ExitCode() == 1) {
-		return fmt.Errorf("gatehouse %s: %w: %s", args[0], err, out)
-	}
-	if err := json.Unmarshal(out, v); err != nil {
-		return fmt.Errorf("gatehouse %s: %w: %s", args[0], err, out)
-	}
-	return nil
-}
-
-// loadProfiles makes a tenant for load tests, and saves its profile and one that reads metrics.
-func loadProfiles(ctx context.Context, n *node.Node, dir string) (monitor, tenant string, err error) {
-	admin, err := client.New(client.Config{Server: n.Server, CA: n.CA, Key: n.Who.Admin})
-	if err != nil {
-		return "", "", err
-	}
-	load := api.TenantTestLoad
-	made, err := admin.CreateTenant(ctx, "", api.TenantRequest{Organisation: "Load test", Name: "load test", Test: &load})
-	if err != nil {
-		return "", "", err
-	}
-	monitor, tenant = dir+".monitor.json", dir+".load.json"
-	return monitor, tenant, errors.Join(saveProfile(monitor, n, n.Who.Admin), saveProfile(tenant, n, *made.Key))
-}
-
-func saveProfile(path string, n *node.Node, key string) error {
-	b, err := json.Marshal(map[string]string{"server": n.Server, "ca": string(n.CA), "key": key})
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(path, b, 0o600)
+	return node.RunJSON(ctx, s.program, s.Progress, v, args...)
 }

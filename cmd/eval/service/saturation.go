@@ -23,7 +23,7 @@ func (s *benchmark) saturation(ctx context.Context) error {
 		return err
 	}
 	var r loadtest.Result
-	monitor, tenant, err := loadProfiles(ctx, n, dir)
+	monitor, tenant, err := n.LoadProfiles(ctx)
 	if err == nil {
 		err = s.runJSON(ctx, &r, "loadtest", "saturation", "--for", s.seconds(180, 300).String(), "--profile", tenant, "--monitor", monitor)
 	}
