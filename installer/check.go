@@ -37,12 +37,13 @@ type Server struct {
 	Layout
 	Data   string   // the node's data directory; need not exist
 	Listen []string // addresses the node will listen on
+	GPUs   []int    // numbers of the GPUs that the node uses
 	// Libc is the glibc version that the binary needs, and LibcHere the one installed, such as "2.34".
 	Libc, LibcHere string
 }
 
 // Check runs all preflight checks. It opens no connection and changes nothing, except for a small temporary
-// file beside the data.
+// file beside the data, and what nvidia-smi sets up on a node with a GPU.
 func (s Server) Check(ctx context.Context) []Check {
 	all := []Check{
 		s.checkCPU(),
@@ -59,6 +60,7 @@ func (s Server) Check(ctx context.Context) []Check {
 		s.checkDiskSpace(),
 		s.checkDiskSpeed(ctx),
 	}
+	all = append(all, s.checkGPUs(ctx)...)
 	running := s.IsRunning()
 	for _, address := range s.Listen {
 		all = append(all, checkPort(address, running))

@@ -8,3 +8,9 @@ func JudgeMount(mountinfo, path string) Check {
 }
 
 func JudgeSyncs(took ...time.Duration) Check { return checkSyncLatency("disk speed", took) }
+
+// CheckGPUs runs the checks of the GPUs alone, and ParseGPUs reads the output of nvidia-smi.
+var (
+	CheckGPUs = Server.checkGPUs
+	ParseGPUs = parseGPUs
+)

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"gatehouse/store/disk"
 )
@@ -64,6 +65,9 @@ type Installation struct {
 	KeyFile string   // if empty, the node remembers the path
 	Writes  []string // other directories that the node writes to
 	Reads   []string // other files that it reads
+	GPU     GPUSetup
+	// NewConfig, if not empty, replaces the text of the existing configuration file.
+	NewConfig string
 	// Join joins a cluster as the service's user, before the service starts. If it is nil, the node creates a
 	// new cluster.
 	Join func(ctx context.Context, uid, gid int) error
@@ -165,7 +169,9 @@ func (i *Installation) Steps() ([]Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, more := range []func() ([]Step, error){i.userSteps, i.fileSteps, i.directorySteps, i.restoreSteps, i.serviceSteps} {
+	for _, more := range []func() ([]Step, error){
+		i.userSteps, i.packSteps, i.fileSteps, i.packRemovalSteps, i.directorySteps, i.restoreSteps, i.serviceSteps,
+	} {
 		s, err := more()
 		if err != nil {
 			return nil, err
@@ -175,14 +181,16 @@ func (i *Installation) Steps() ([]Step, error) {
 	return steps, nil
 }
 
-// fileSteps returns the steps that write the unit and the configuration. An existing configuration is never
-// overwritten.
+// fileSteps returns the steps that write the unit and the configuration. An existing configuration changes only
+// by NewConfig.
 func (i *Installation) fileSteps() (steps []Step, err error) {
 	if _, err := os.Stat(i.path(ConfigFile)); errors.Is(err, fs.ErrNotExist) {
 		steps = append(steps, i.writeStep(ConfigFile, i.Config))
+	} else if i.NewConfig != "" {
+		steps = append(steps, Step{"change the devices in " + ConfigFile, i.replaceConfig})
 	}
 	written := false
-	units := [][2]string{{unitFile, Unit}, {pathsDropIn, i.dropIn()}}
+	units := append([][2]string{{unitFile, Unit}, {pathsDropIn, i.dropIn()}}, i.gpuUnits()...)
 	if i.Restore != nil {
 		text, err := i.backupDropIn()
 		if err != nil {
@@ -209,6 +217,26 @@ func (i *Installation) fileSteps() (steps []Step, err error) {
 		steps = append(steps, Step{"reload the systemd units", func(ctx context.Context) error { return i.Run(ctx, "systemctl", "daemon-reload") }})
 	}
 	return steps, nil
+}
+
+// replaceConfig atomically replaces the configuration file, and keeps its owner, its mode and a link to it.
+func (i *Installation) replaceConfig(ctx context.Context) error {
+	path, err := filepath.EvalSymlinks(i.path(ConfigFile))
+	if err != nil {
+		return err
+	}
+	if root, err := filepath.EvalSymlinks(i.path("/")); err != nil || root != "/" && !isUnderDir(path, root) {
+		return fmt.Errorf("%s links to %s, outside of the image", i.path(ConfigFile), path)
+	}
+	st, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if err := disk.WriteFile(path, []byte(i.NewConfig), st.Mode().Perm()); err != nil {
+		return err
+	}
+	owner := st.Sys().(*syscall.Stat_t)
+	return errors.Join(os.Chown(path, int(owner.Uid), int(owner.Gid)), i.Relabel(ctx, i.Run, path))
 }
 
 func (i *Installation) writeStep(file, text string) Step {
@@ -360,7 +388,7 @@ func (i *Installation) RemovalSteps() (steps []Step, err error) {
 		}
 		steps = append(steps, Step{"stop the service", func(ctx context.Context) error { return i.Run(ctx, "systemctl", args...) }})
 	}
-	for _, file := range []string{pathsDropIn, unitFile, Command, home} {
+	for _, file := range []string{gpuDropInFile, gpuUnitFile, pathsDropIn, unitFile, Command, home} {
 		path := i.path(file)
 		if _, err := os.Lstat(path); err != nil {
 			continue
@@ -370,7 +398,7 @@ func (i *Installation) RemovalSteps() (steps []Step, err error) {
 		}
 		steps = append(steps, Step{"remove " + file, func(context.Context) error {
 			err := os.RemoveAll(path)
-			if file == pathsDropIn {
+			if file == pathsDropIn || file == gpuDropInFile {
 				_ = os.Remove(filepath.Dir(path)) // fails if it holds an administrator's files
 			}
 			return err

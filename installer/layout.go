@@ -16,6 +16,7 @@ import (
 // Layout describes where Gatehouse is installed on a server:
 //
 //	/opt/gatehouse/releases/VERSION/bin/gatehouse
+//	/opt/gatehouse/releases/VERSION/gatehouse-cuda.pack    on a node with a GPU
 //	/opt/gatehouse/current  -> releases/VERSION    what the service runs
 //	/opt/gatehouse/previous -> releases/VERSION    what it ran before
 //	/usr/bin/gatehouse      -> /opt/gatehouse/current/bin/gatehouse
@@ -108,7 +109,7 @@ func (l Layout) InstallRelease(version string, binary io.Reader) (err error) {
 	if err := makeDir(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	if err := writeProgram(file, binary); err != nil {
+	if err := writeNew(file, binary, 0o755); err != nil {
 		return err
 	}
 	if err := errors.Join(os.Chmod(temp, 0o755), disk.SyncDir(filepath.Dir(file)), disk.SyncDir(temp)); err != nil {
@@ -120,15 +121,6 @@ func (l Layout) InstallRelease(version string, binary io.Reader) (err error) {
 	}
 	killpoint.At(killpoint.ReleasePlaced)
 	return disk.SyncDir(filepath.Dir(to))
-}
-
-func writeProgram(path string, from io.Reader) error {
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o755)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(f, from)
-	return errors.Join(err, f.Chmod(0o755), f.Sync(), f.Close())
 }
 
 // SwitchRelease makes an installed version current and records the previous version. It takes effect at the

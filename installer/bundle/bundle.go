@@ -71,15 +71,23 @@ func Open(from io.ReaderAt, size int64, keys *Keys) (*Bundle, error) {
 
 // OpenWithManifest verifies that a bundle has the given manifest, regardless of who signed it.
 func OpenWithManifest(from io.ReaderAt, size int64, manifest []byte) (*Bundle, error) {
+	return OpenWithManifestSum(from, size, fmt.Sprintf("%x", sha256.Sum256(manifest)))
+}
+
+// OpenWithManifestSum is like OpenWithManifest, for a manifest of which only the SHA-256 is known.
+func OpenWithManifestSum(from io.ReaderAt, size int64, sum string) (*Bundle, error) {
 	return open(from, size, func(msg []byte) ([]byte, []string, error) {
 		n, err := parseNote(msg)
 		if err == nil {
 			err = checkCanonical(n, msg)
 		}
-		if err == nil && n.Text != string(manifest) {
-			err = ErrOther
+		if err != nil {
+			return nil, nil, err
 		}
-		return manifest, nil, err
+		if fmt.Sprintf("%x", sha256.Sum256([]byte(n.Text))) != sum {
+			return nil, nil, ErrOther
+		}
+		return []byte(n.Text), nil, nil
 	})
 }
 

@@ -3,4 +3,5 @@
 set -e
 case "$1" in remove | 0) ;; *) exit 0 ;; esac
 rm -rf "$DPKG_ROOT/opt/gatehouse"
+rm -f "$DPKG_ROOT/etc/systemd/system/gatehouse-gpu.service" "$DPKG_ROOT/etc/systemd/system/gatehouse.service.d/gpu.conf"
 [ -n "$DPKG_ROOT" ] || [ ! -d /run/systemd/system ] || systemctl daemon-reload

@@ -23,7 +23,9 @@ type Server struct {
 	MaxVersion func(ctx context.Context, binary string) (int, error)
 	// Test runs a binary's self-test on this server.
 	Test func(ctx context.Context, binary string) error
-	Logf func(format string, args ...any)
+	// Prepare gives a release what it needs besides its binary, before the node is touched. Error: ErrUnfit.
+	Prepare func(ctx context.Context, version string) error
+	Logf    func(format string, args ...any)
 }
 
 const (
@@ -70,6 +72,9 @@ func (s *Server) Apply(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := s.Prepare(ctx, to); err != nil {
+		return err
+	}
 	if err := s.drain(ctx, now, was == to); err != nil {
 		return err
 	}
@@ -109,6 +114,9 @@ func (s *Server) RollBackToPrevious(ctx context.Context) error {
 		}
 	}
 	unasked := err != nil
+	if err := s.Prepare(ctx, to); err != nil {
+		return err
+	}
 	if unasked || !now.Quorum {
 		// The release itself may be the cause. There is no quorum to ask, and nothing to lose.
 		s.Logf("the cluster has no quorum or does not respond, so this server rolls back without draining")

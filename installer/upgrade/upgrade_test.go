@@ -88,6 +88,7 @@ func (n *node) server() *upgrade.Server {
 	return &upgrade.Server{Layout: n.disk, Nodes: n, Restart: n.restart,
 		MaxVersion: func(_ context.Context, binary string) (int, error) { return commands[version(binary)], nil },
 		Test:       func(context.Context, string) error { return nil },
+		Prepare:    func(context.Context, string) error { return nil },
 		Logf: func(format string, args ...any) {
 			n.mu.Lock()
 			defer n.mu.Unlock()
@@ -410,5 +411,26 @@ func TestASealedNode(t *testing.T) {
 		is(t, s.Apply(t.Context()), upgrade.ErrSealed, "this command again")
 		two.Sealed = false
 		is(t, s.Apply(t.Context()), nil)
+	})
+}
+
+// A release that lacks something, such as its CUDA pack, is refused before the node is drained or restarted.
+func TestReleaseThatCannotBePrepared(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "one", "two", "three")
+		n := c.nodes[1]
+		lacking := n.server()
+		lacking.Prepare = func(_ context.Context, version string) error { return fmt.Errorf("%s %w", version, upgrade.ErrUnfit) }
+		untouched := func(want string) {
+			t.Helper()
+			if now, err := n.disk.Current(); now != want || err != nil || n.Release != want || n.Draining {
+				t.Errorf("current %q, %v, node %+v; want %s", now, err, n.Member, want)
+			}
+		}
+		is(t, lacking.Apply(t.Context()), upgrade.ErrUnfit, newer)
+		untouched(old)
+		is(t, n.server().Apply(t.Context()), nil)
+		is(t, lacking.RollBackToPrevious(t.Context()), upgrade.ErrUnfit, old)
+		untouched(newer)
 	})
 }

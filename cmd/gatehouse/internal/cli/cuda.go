@@ -158,6 +158,9 @@ func unpackFiles(b *bundle.Bundle, missing []bundle.File, dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
+	if err := removeOtherLibraries(b, dir); err != nil {
+		return err
+	}
 	for _, want := range missing {
 		from, err := b.File(want.Name)
 		if err == nil {
@@ -174,6 +177,22 @@ func unpackFiles(b *bundle.Bundle, missing []bundle.File, dir string) error {
 		}
 	}
 	return nil
+}
+
+// removeOtherLibraries deletes the libraries that another release has unpacked into dir, and their links.
+// After an upgrade or a rollback, a link would otherwise load the wrong version.
+func removeOtherLibraries(b *bundle.Bundle, dir string) error {
+	entries, err := os.ReadDir(dir)
+	for _, e := range entries {
+		path, name := filepath.Join(dir, e.Name()), e.Name()
+		if target, err := os.Readlink(path); err == nil {
+			name = target
+		}
+		if strings.HasPrefix(e.Name(), "lib") && !slices.ContainsFunc(b.Files, func(f bundle.File) bool { return f.Name == name }) {
+			err = errors.Join(err, os.Remove(path))
+		}
+	}
+	return err
 }
 
 // unpackTo writes from to path atomically.

@@ -28,6 +28,10 @@ clock, swap, file system, disk speed, ports. Each row says what was found, and w
 do if it is not right. 'gatehouse install' does the same checks first. The check
 'models' warns if the program was built with the model pack 'starter'.
 
+If the settings name a GPU, it also checks NVIDIA's driver, the module nvidia-uvm, the
+device files, the service's access to them, each GPU's compute capability and memory,
+and the CUDA pack.
+
 If a node runs here, the last rows show its own health and that of its cluster. For the
 details, the profile must have the key of an administrator, or of a client with the role
 monitor.
@@ -55,6 +59,7 @@ Example:
 					return err
 				}
 				all := append(s.Check(ctx), checkModels(r.call))
+				all = append(all, r.checkRuntime()...)
 				if s.IsRunning() || c.Node.Server != "" {
 					all = append(all, r.checkNode(ctx, c)...)
 				}
@@ -102,7 +107,8 @@ func (r *runFlags) requirements(l installer.Layout) (*installer.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &installer.Server{Layout: l, Data: r.config.Data, Listen: []string{r.config.Listen}, Libc: v.LibcAlone, LibcHere: v.HostLibc}
+	s := &installer.Server{Layout: l, Data: r.config.Data, Listen: []string{r.config.Listen}, GPUs: r.gpuNumbers(),
+		Libc: v.LibcAlone, LibcHere: v.HostLibc}
 	if found, _ := filepath.Glob("/usr/lib*/*/libstdc++.so.6"); len(found) > 0 { // Debian
 		s.Libc = v.Libc
 	} else if _, err := os.Stat("/usr/lib64/libstdc++.so.6"); err == nil {

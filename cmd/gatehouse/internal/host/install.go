@@ -34,8 +34,14 @@ command. It never prompts, and needs no network.
 
 The flags of 'gatehouse run' go into the configuration file. Without them the node serves
 on all addresses (port 8443, and 8444 for other nodes), and clients can reach it by the
-server's name and address. An existing configuration is never changed: edit it, run
-'gatehouse config check', and restart the service.
+server's name and address. Only --device and --runtime change an existing
+configuration. For other settings, edit it, run 'gatehouse config check', and restart
+the service.
+
+--device cuda:0 sets the node up for a GPU, also if it is already installed. The command
+copies the CUDA pack that --runtime names into the release, gives the service access to
+the GPUs, and adds a unit that loads NVIDIA's modules before each start. --device cpu
+undoes all that. Either takes effect when you restart the service.
 
 To turn a manually started node into a service, stop the node and run this command with
 the flags that you started it with. The node keeps its data, and remembers --peer,
@@ -53,13 +59,14 @@ interrupted, the service is not started: repeat the command.
 It is safe to run the command again: it performs only the missing steps. It never
 restarts a node, and never replaces the release that a node runs.
 
-Exit codes: 0 installed; 1 failure, or a check failed; 2 wrong usage; 3 the token cannot
-be read, or the cluster rejected the node; with --restore, also the exit codes of
-'gatehouse restore'.
+Exit codes: 0 installed; 1 failure, or a check failed; 2 wrong usage; 3 the token or the
+CUDA pack is refused, or the cluster rejected the node; with --restore, also the exit
+codes of 'gatehouse restore'.
 
 Examples:
   gatehouse install --dry-run
   gatehouse install --name idv.bank.example
+  gatehouse install --device cuda:0 --runtime gatehouse-cuda.pack
   gatehouse install --join ghj1.eyJ…
   gatehouse install --restore --from /mnt/backup --keys-from /mnt/keys`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
@@ -77,9 +84,9 @@ Examples:
 	}, {
 		Name: "uninstall", Plain: true, Summary: "remove the service from this server and keep its data",
 		Manual: `
-Stops the service and removes the unit and /opt/gatehouse. The data, the key file, the
-configuration and the user gatehouse are kept, and a later 'gatehouse install' reuses
-them.
+Stops the service and removes its units and /opt/gatehouse, with any CUDA packs. The
+data, the key file, the configuration and the user gatehouse are kept, and a later
+'gatehouse install' reuses them.
 
 If the node belongs to a cluster that continues without it, run 'gatehouse cluster remove'
 on another node first.
@@ -110,6 +117,7 @@ type installFlags struct {
 	token, root       string
 	dry, force, place bool
 	restore           restoreFlags
+	packSum           string // identifies the CUDA pack that this program accepts
 }
 
 // installResult is the output of 'gatehouse install'.
@@ -123,7 +131,7 @@ type installResult struct {
 	Restored *json.RawMessage `json:"restored,omitempty"`
 }
 
-func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string) error {
+func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string) (err error) {
 	in.call = c
 	if err := cli.CheckArgs(args); err != nil {
 		return err
@@ -144,6 +152,9 @@ func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string)
 			return err
 		}
 		return runSteps(c, ctx, steps, in.dry, installResult{})
+	}
+	if in.packSum, err = ownPackSum(); err != nil {
+		return err
 	}
 	if err := in.configure(c, i); err != nil {
 		return err
@@ -170,6 +181,9 @@ func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string)
 	if err != nil {
 		return err
 	}
+	if i.NewConfig != "" && in.root == "" && !slices.ContainsFunc(steps, func(s installer.Step) bool { return s.What == installer.Start }) {
+		out.Next = "a running node uses the new settings after a restart: systemctl restart gatehouse"
+	}
 	return in.run(ctx, c, steps, out)
 }
 
@@ -194,10 +208,13 @@ func (in *installFlags) configure(c *cli.Call, i *installer.Installation) error 
 	if in.file != "" {
 		return fmt.Errorf("%w: the service reads %s: copy the file there instead of using --config", cli.ErrUsage, installer.ConfigFile)
 	}
+	changes, err := in.takeGPUFlags(i)
+	if err != nil {
+		return err
+	}
 	if _, err := os.Stat(file); err == nil {
-		there := newRunFlags()
-		there.file = file
-		if _, err := there.loadSettings(); err != nil {
+		there, err := changeSettings(file, changes, i)
+		if err != nil {
 			return err
 		}
 		if err := in.checkConflicts(there); err != nil {
@@ -220,6 +237,7 @@ func (in *installFlags) configure(c *cli.Call, i *installer.Installation) error 
 		}
 	})
 	i.Config, i.Data, i.KeyFile = exampleConfig(settings, values), in.config.Data, in.config.SealFile
+	i.GPU.Access, i.GPU.NeedsPack = in.setting("runtime") != "", in.setting("runtime") == installer.CUDAPack
 	if i.KeyFile == "" && node == nil {
 		i.KeyFile = i.Data + ".seal" // the node's default
 	}

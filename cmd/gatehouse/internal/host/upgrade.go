@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"syscall"
 
@@ -30,17 +31,21 @@ Checks a release bundle like 'gatehouse bundle verify', and unpacks its program 
 
 The command refuses a release that is older than this server's current release.
 
-Exit codes: 0 staged; 1 failure; 3 the bundle is refused: the message says why.
+On a node with a GPU, --runtime adds the release's CUDA pack. It is needed only if the
+pack differs from that of the current release.
+
+Exit codes: 0 staged; 1 failure; 3 the bundle is refused, or the release lacks its CUDA
+pack: the message says why.
 
 Example:
   gatehouse upgrade stage gatehouse-0.3.0.bundle`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			root := defineRoot(fs)
+			root, pack := defineRoot(fs), defineRuntime(fs)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				if err := cli.CheckArgs(args, "FILE"); err != nil {
 					return err
 				}
-				return stageRelease(c, ctx, installer.Layout{Root: *root}, args[0])
+				return stageRelease(c, ctx, installer.Layout{Root: *root}, args[0], *pack)
 			}
 		},
 	}
@@ -50,13 +55,17 @@ func defineRoot(fs *flag.FlagSet) *string {
 	return fs.String("root", "", "use the releases in `DIR`/opt/gatehouse (default: those in /opt/gatehouse)")
 }
 
+func defineRuntime(fs *flag.FlagSet) *string {
+	return fs.String("runtime", "", "the release's CUDA pack, a `FILE`, for a node with a GPU")
+}
+
 // stageResult is the output of 'upgrade stage'.
 type stageResult struct {
 	Version string `json:"version"`
 	Program string `json:"program"`
 }
 
-func stageRelease(c *cli.Call, ctx context.Context, l installer.Layout, name string) error {
+func stageRelease(c *cli.Call, ctx context.Context, l installer.Layout, name, pack string) error {
 	keys, err := bundle.ParseKeys(c.Build.ReleaseKeys)
 	if err != nil {
 		return err
@@ -80,6 +89,7 @@ func stageRelease(c *cli.Call, ctx context.Context, l installer.Layout, name str
 		return &cli.InputError{File: name, Err: err}
 	}
 	err = l.InstallRelease(b.Version, program)
+	isNew := err == nil
 	if errors.Is(err, fs.ErrExist) {
 		err = checkSameProgram(l, b)
 	}
@@ -92,6 +102,14 @@ func stageRelease(c *cli.Call, ctx context.Context, l installer.Layout, name str
 	}
 	if err == nil {
 		err = l.Relabel(ctx, runProgram, l.Home())
+	}
+	if err == nil {
+		if err = provideCUDAPack(ctx, l, b.Version, pack); err != nil && isNew {
+			err = errors.Join(err, os.RemoveAll(l.Release(b.Version)))
+		}
+	}
+	if errors.Is(err, upgrade.ErrUnfit) {
+		return c.FailWithCode(err, cli.ExitRefused)
 	}
 	if err != nil {
 		return err
@@ -136,6 +154,10 @@ or being upgraded. On the leader, it also fails until all other nodes are upgrad
 names the server to upgrade first. If the command or the server crashes, run the command
 again: it continues where it stopped.
 
+On a node with a GPU, the new release shares the current release's CUDA pack if it
+accepts it. Otherwise it needs its own: name that with --runtime, here or when you stage
+the release. The earlier release keeps its pack for a rollback.
+
 You can roll back ('gatehouse upgrade back') until you finalise the
 upgrade ('gatehouse cluster finalise').
 
@@ -149,6 +171,7 @@ Example:
   gatehouse upgrade apply`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			u := defineUpgrade(fs)
+			u.pack = defineRuntime(fs)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				return u.run(ctx, c, args, (*upgrade.Server).Apply)
 			}
@@ -175,6 +198,7 @@ Example:
   gatehouse upgrade back`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			u := defineUpgrade(fs)
+			u.pack = defineRuntime(fs)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				return u.run(ctx, c, args, (*upgrade.Server).RollBackToPrevious)
 			}
@@ -205,7 +229,7 @@ Example:
 
 // upgradeFlags holds this server's paths and its restart command.
 type upgradeFlags struct {
-	root          *string
+	root, pack    *string
 	data, restart string
 }
 
@@ -234,7 +258,10 @@ func (u *upgradeFlags) connectUpgradeServer(ctx context.Context, c *cli.Call) (*
 		Restart:    func(ctx context.Context) error { return runProgram(ctx, "sh", "-c", u.restart) },
 		MaxVersion: readCommandVersion,
 		Test:       func(ctx context.Context, binary string) error { return runProgram(ctx, binary, "models", "verify") },
-		Logf:       func(format string, args ...any) { fmt.Fprintln(progress, cli.OneLine(fmt.Sprintf(format, args...))) },
+		Prepare: func(ctx context.Context, version string) error {
+			return provideCUDAPack(ctx, installer.Layout{Root: *u.root}, version, *u.pack)
+		},
+		Logf: func(format string, args ...any) { fmt.Fprintln(progress, cli.OneLine(fmt.Sprintf(format, args...))) },
 	}, nil
 }
 

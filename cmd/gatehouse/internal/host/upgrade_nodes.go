@@ -130,18 +130,28 @@ func mentionsNode(advice, name string) bool {
 	return false
 }
 
-// defaultCommandVersion is the command version of release 0.2.0, which does not report one.
-const defaultCommandVersion = 3
+const (
+	// defaultCommandVersion is the command version of release 0.2.0, which does not report one.
+	defaultCommandVersion = 3
+	// defaultCUDAPack identifies the CUDA pack of release 0.3.0, which does not report it.
+	defaultCUDAPack = "d69d8d2c97db743af230fd6c59c71356cf22c696437aef74e433a0183757516a"
+)
 
-// readCommandVersion runs a release's binary to get the newest command version it supports.
-func readCommandVersion(ctx context.Context, binary string) (int, error) {
+// readReleaseVersions runs a release's binary to learn what it supports and needs.
+func readReleaseVersions(ctx context.Context, binary string) (versions, error) {
+	v := versions{Commands: defaultCommandVersion, CUDAPack: defaultCUDAPack}
 	out, err := exec.CommandContext(ctx, binary, "version", "--json").Output()
+	if err == nil {
+		err = json.Unmarshal(out, &v)
+	}
 	if err != nil {
-		return 0, fmt.Errorf("%s version: %w", binary, err)
+		return v, fmt.Errorf("%s version: %w", binary, err)
 	}
-	v := versions{Commands: defaultCommandVersion}
-	if err := json.Unmarshal(out, &v); err != nil {
-		return 0, fmt.Errorf("%s version: %w", binary, err)
-	}
-	return v.Commands, nil
+	return v, nil
+}
+
+// readCommandVersion returns the newest command version that a release's binary supports.
+func readCommandVersion(ctx context.Context, binary string) (int, error) {
+	v, err := readReleaseVersions(ctx, binary)
+	return v.Commands, err
 }

@@ -28,7 +28,8 @@ Prints the version of this program and the minimum version of the C library (gli
 it needs. There are two minimums: one for hosts that have a C++ library, and one for
 hosts where the built-in copy is used. It then lists the release keys that the program
 trusts for upgrades. With --json it also prints the newest command version that it
-supports, and the glibc version that each embedded file needs.`,
+supports, the glibc version that each embedded file needs, and the hash that identifies
+its CUDA pack.`,
 		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return printVersion },
 	}
 }
@@ -44,6 +45,8 @@ type versions struct {
 	Files       map[string]string `json:"libc_files"`
 	Commands    int               `json:"commands"`
 	ReleaseKeys []string          `json:"release_keys"`
+	// CUDAPack is the SHA-256 of the manifest of the CUDA pack that the program accepts.
+	CUDAPack string `json:"cuda_pack"`
 }
 
 func printVersion(_ context.Context, c *cli.Call, args []string) error {
@@ -91,6 +94,9 @@ func readVersions(build cli.Build) (*versions, error) {
 	}
 	v := &versions{Version: build.Version, Go: runtime.Version(), HostLibc: onnx.LibcVersion(), Files: map[string]string{},
 		Commands: commandlog.Version, ReleaseKeys: append([]string{}, keys.Names()...)}
+	if v.CUDAPack, err = ownPackSum(); err != nil {
+		return nil, err
+	}
 	least, err := requiredGlibc(f)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,153 @@
+package host
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/installer"
+	"gatehouse/installer/bundle"
+	"gatehouse/installer/upgrade"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o644)))
+}
+
+// smallPack writes a CUDA pack with one tiny library, and returns it with the sum of its manifest.
+func smallPack(t *testing.T, library string) (file, sum string) {
+	t.Helper()
+	var b bytes.Buffer
+	must(t, bundle.Write(&b, "cuda-1", []bundle.Source{{Name: "libcudart.so.13", Bytes: int64(len(library)), From: strings.NewReader(library)}}))
+	file = filepath.Join(t.TempDir(), "cuda.pack")
+	writeFile(t, file, b.String())
+	r := tar.NewReader(&b)
+	_, err := r.Next()
+	must(t, err)
+	note, err := io.ReadAll(r)
+	must(t, err)
+	return file, fmt.Sprintf("%x", sha256.Sum256(note[:bytes.LastIndex(note, []byte("}\n"))+2]))
+}
+
+func TestUpgradeCarriesTheCUDAPack(t *testing.T) {
+	oldPack, oldSum := smallPack(t, "old")
+	newPack, newSum := smallPack(t, "new")
+	l := installer.Layout{Root: t.TempDir()}
+	for version, sum := range map[string]string{"1.0.0": oldSum, "1.0.1": oldSum, "2.0.0": newSum} {
+		must(t, l.InstallRelease(version, strings.NewReader(`#!/bin/sh`+"\n"+`echo '{"cuda_pack": "`+sum+`"}'`)))
+	}
+	must(t, l.SwitchRelease("1.0.0"))
+	provide := func(version, given string) error { return provideCUDAPack(t.Context(), l, version, given) }
+	refused := func(err error, words string) {
+		t.Helper()
+		if _, missing := os.Stat(l.CUDAPackOf("2.0.0")); err == nil || !strings.Contains(err.Error(), words) || missing == nil {
+			t.Errorf("%v, want %q and no pack", err, words)
+		}
+	}
+	must(t, provide("2.0.0", "")) // a node without a GPU needs none
+
+	// The administrator's own pack serves for as long as the releases accept it.
+	must(t, os.Link(oldPack, l.Root+"/own.pack"))
+	writeFile(t, l.Root+installer.ConfigFile, "device: cuda:0\nruntime: /own.pack\n")
+	must(t, provide("1.0.1", ""))
+	refused(provide("2.0.0", newPack), "gatehouse install --runtime /own.pack")
+
+	writeFile(t, l.Root+installer.ConfigFile, "a-later-setting: 1\ndevice: cuda:0\nruntime: "+installer.CUDAPack+"\n")
+	must(t, l.InstallCUDAPack("1.0.0", oldPack))
+	must(t, provide("1.0.1", ""))
+	a, err1 := os.Stat(l.CUDAPackOf("1.0.0"))
+	b, err2 := os.Stat(l.CUDAPackOf("1.0.1"))
+	if must(t, errors.Join(err1, err2)); !os.SameFile(a, b) {
+		t.Error("an unchanged pack is stored twice")
+	}
+	err := provide("2.0.0", "")
+	if refused(err, "--runtime FILE"); !errors.Is(err, upgrade.ErrUnfit) {
+		t.Error(err)
+	}
+	refused(provide("2.0.0", oldPack), "not the CUDA pack of this release")
+	refused(provide("2.0.0", l.Binary("2.0.0")), "not a CUDA pack")
+	refused(provide("2.0.0", l.Root), "not a CUDA pack")
+	must(t, provide("2.0.0", newPack))
+	must(t, l.SwitchRelease("2.0.0"))
+	must(t, provide("1.0.0", ""))
+	must(t, checkCUDAPack(l.CUDAPackOf("1.0.0"), oldSum))
+	must(t, checkCUDAPack(l.CUDAPackOf("2.0.0"), newSum))
+}
+
+func TestInstallChangesOnlyTheDevices(t *testing.T) {
+	pack, sum := smallPack(t, "library")
+	root := t.TempDir()
+	configure := func(args ...string) (*installer.Installation, error) {
+		c, run := &cli.Call{}, RunCommand()
+		in := installFlags{root: root, packSum: sum}
+		fs := run.FlagSet(c)
+		in.define(fs)
+		must(t, fs.Parse(args))
+		in.call = c
+		i := &installer.Installation{Layout: installer.Layout{Root: root}}
+		return i, in.configure(c, i)
+	}
+	gpuLines := func(text string) bool {
+		return strings.Contains(text, "\ndevice: cuda:0\n") && strings.Contains(text, "\nruntime: "+installer.CUDAPack+"\n")
+	}
+	withGPU := installer.GPUSetup{Access: true, NeedsPack: true, Pack: pack}
+	fresh, err := configure("--device", "cuda:0", "--runtime", pack)
+	if must(t, err); fresh.GPU != withGPU || !gpuLines(fresh.Config) {
+		t.Errorf("%+v", fresh)
+	}
+	i, err := configure()
+	must(t, err)
+	writeFile(t, root+installer.ConfigFile, i.Config)
+	if i, err = configure("--device", "cpu"); err != nil || i.NewConfig != "" {
+		t.Errorf("%v, %s", err, i.NewConfig)
+	}
+	if _, err := configure("--device", "cuda:0"); err == nil || !strings.Contains(err.Error(), "--runtime") {
+		t.Errorf("without a pack: %v", err)
+	}
+	i, err = configure("--device", "cuda:0", "--runtime", pack)
+	if must(t, err); i.GPU != withGPU || i.NewConfig != fresh.Config {
+		t.Errorf("%+v", i)
+	}
+	writeFile(t, root+installer.ConfigFile, i.NewConfig)
+	if i, err = configure(); err != nil || i.NewConfig != "" || i.GPU != (installer.GPUSetup{Access: true, NeedsPack: true}) {
+		t.Errorf("%+v, %v", i, err)
+	}
+	i, err = configure("--device", "cpu")
+	if must(t, err); i.GPU != (installer.GPUSetup{RemovePacks: true}) || !strings.Contains(i.NewConfig, "\ndevice: cpu\n") ||
+		strings.Contains(i.NewConfig, "\nruntime:") {
+		t.Errorf("%+v", i)
+	}
+}
+
+func TestReplaceSetting(t *testing.T) {
+	for text, want := range map[string]string{
+		"data: /d":                             "data: /d\ndevice: cuda:0\n",
+		"# ours\r\ndata: /d\r\n":               "# ours\r\ndata: /d\r\ndevice: cuda:0\r\n",
+		"\ufeffdevice : 'cpu'\r\ndata: /d\r\n": "\ufeffdevice: cuda:0\r\ndata: /d\r\n",
+		"#device: cpu\ndevice: cuda:1\n":       "#device: cpu\ndevice: cuda:0\n",
+		"{data: /d, device: cpu}\n":            "",
+		"\"device\": cpu\n":                    "",
+		"device:\n  cpu\n":                     "",
+		"\xff\xfed\x00:\x00 \x001\x00":         "",
+	} {
+		if got, ok := replaceSetting(text, "device", "cuda:0"); ok != (want != "") || ok && got != want {
+			t.Errorf("%q: %q, %v; want %q", text, got, ok, want)
+		}
+	}
+}
