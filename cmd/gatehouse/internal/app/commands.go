@@ -53,7 +53,7 @@ func parentSummary(name string) string {
 	return map[string]string{
 		"audit":       "read, export and verify the audit log",
 		"backup":      "configure, check and prune backups",
-		"bench":       "benchmark the 1:N face search",
+		"bench":       "benchmark verifications and the 1:N face search",
 		"blocklist":   "manage the faces on the blocklist",
 		"bundle":      "verify release bundles",
 		"case":        "work on the cases of the manual review",

@@ -14,7 +14,7 @@ import (
 )
 
 func BenchCommands() []cli.Command {
-	return []cli.Command{benchGalleryCommand(), benchVectorsCommand()}
+	return []cli.Command{benchVerifyCommand(), benchGalleryCommand(), benchVectorsCommand()}
 }
 
 func benchVectorsCommand() cli.Command {

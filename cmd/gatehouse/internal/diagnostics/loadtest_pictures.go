@@ -18,7 +18,10 @@ import (
 )
 
 // testPerson holds the pictures of one test person.
-type testPerson struct{ document, selfie []byte }
+type testPerson struct {
+	name             string // for messages
+	document, selfie []byte
+}
 
 const (
 	// The size of a phone picture: 12 megapixels.
@@ -31,8 +34,14 @@ func (l *loadTest) loadPeople(ctx context.Context, c *cli.Call) ([]testPerson, e
 	if l.pictures != "" {
 		return readPeople(ctx, l.pictures)
 	}
-	p, err := drawSpecimenPerson(ctx, c)
-	return []testPerson{p}, err
+	fmt.Fprintln(c.Err, "drawing the specimen")
+	c.Device = "cpu"
+	e, err := c.OpenEngine()
+	if err != nil {
+		return nil, err
+	}
+	p, err := drawSpecimenPerson(ctx, e)
+	return []testPerson{p}, errors.Join(err, e.Close())
 }
 
 // readPeople reads each person's NAME-document.* and NAME-selfie.* from dir.
@@ -55,7 +64,7 @@ func readPeople(ctx context.Context, dir string) (all []testPerson, err error) {
 		if err != nil || len(selfies) != 1 {
 			return refuse("%s needs one selfie beside it, %s-selfie.jpg", filepath.Base(d), filepath.Base(name))
 		}
-		var p testPerson
+		p := testPerson{name: name + "-*"}
 		if p.document, err = cli.ReadFile(ctx, d); err != nil {
 			return nil, err
 		}
@@ -76,14 +85,8 @@ func globQuote(path string) string {
 }
 
 // drawSpecimenPerson returns the built-in test person: a photographed specimen and a selfie.
-func drawSpecimenPerson(ctx context.Context, c *cli.Call) (p testPerson, err error) {
-	fmt.Fprintln(c.Err, "drawing the specimen")
-	c.Device = "cpu"
-	e, err := c.OpenEngine()
-	if err != nil {
-		return p, err
-	}
-	defer func() { err = errors.Join(err, e.Close()) }()
+func drawSpecimenPerson(ctx context.Context, e *engine.Engine) (p testPerson, err error) {
+	p.name = "the built-in specimen"
 	var bytes [2][]byte
 	for i, a := range []gatehouse.Asset{gatehouse.Portrait, gatehouse.Selfie} {
 		if bytes[i], err = a.Open(); err != nil {

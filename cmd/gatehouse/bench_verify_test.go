@@ -1,0 +1,42 @@
+package main_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+func TestBenchVerify(t *testing.T) {
+	r := one[struct {
+		PerMinute     float64 `json:"verifications_per_minute"`
+		Verifications int
+		Workers       int
+		Decisions     map[string]int
+		Latency       struct {
+			P50 float64 `json:"p50_ms"`
+			P99 float64 `json:"p99_ms"`
+		}
+		Machine struct{ Cores int }
+	}](t, succeed(t, "bench", "verify", "--duration", "1s", "--workers", "1", "--json"))
+	decided := 0
+	for _, n := range r.Decisions {
+		decided += n
+	}
+	if r.PerMinute <= 0 || r.Verifications < 2 || decided != r.Verifications || r.Workers != 1 || r.Latency.P50 <= 0 || r.Latency.P99 < r.Latency.P50 ||
+		r.Machine.Cores < 1 {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestBenchVerifyRefuses(t *testing.T) {
+	gatehouse(t, "bench", "verify", "--json", "--duration", "0s").fails(t, 2, "", "--duration")
+	gatehouse(t, "bench", "verify", "--json", "--device", "cuda:0").fails(t, 2, "", "--runtime")
+	dir := t.TempDir()
+	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).fails(t, 3, dir, "no pictures")
+	for _, name := range []string{"a-document.jpg", "a-selfie.jpg"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("not a picture"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).fails(t, 3, filepath.Join(dir, "a-*"))
+}
