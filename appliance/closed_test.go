@@ -101,6 +101,7 @@ func hold(t *testing.T, options ...appliancetest.Option) *held {
 	}
 	h.have["filled"], h.have["begun"] = h.all.FilledOf(t, "customer 1"), h.all.Create(t)
 	h.have["chipped"], h.have["abandoned"] = h.all.Create(t), h.all.Create(t)
+	h.have["remote"] = h.all.Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","capture":{}}`)).Want(t, 201).Text(t, "id")
 	h.all.PutChip(t, h.have["chipped"], appliancetest.Chip(t)).Want(t, 200)
 	h.have["client"] = n.Home.NewKey(t, access.Monitor).ID
 	h.have["entry"] = h.all.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
@@ -151,7 +152,9 @@ func (h *held) example(t *testing.T, r access.Route, name string) (path string, 
 	switch r.Operation {
 	case "getChip":
 		have = map[string]string{"session": h.have["chipped"]}
-	case "putEvidence", "putChip":
+	case "recordConsent":
+		have = map[string]string{"session": h.have["remote"]}
+	case "putEvidence", "putChip", "issueCaptureLink", "attendSession":
 		have = map[string]string{"session": h.have["begun"], "slot": "document_front"}
 	case "submitSession":
 		have = map[string]string{"session": h.have["filled"]}

@@ -2,6 +2,7 @@ package appliance_test
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -141,9 +142,11 @@ func TestMetricsOfATenant(t *testing.T) {
 		return string(of.Key(t, access.Monitor).Do(t, "GET", "/metrics", nil).Want(t, 200).Body)
 	}
 	other := n.Tenant(t)
-	before := metrics(other)
+	// A new tenant's own alarms appear at their next evaluation, whatever the other tenants do.
+	alarms := regexp.MustCompile(`(?m)^(# \w+ gatehouse_anomaly .*|gatehouse_anomaly\{.*tenant="` + other.ID + `"\} 0)\n`)
+	before := alarms.ReplaceAllString(metrics(other), "")
 	verify(n.Home)
-	if after := metrics(other); after != before || !strings.Contains(after, "gatehouse_sealed 0\n") {
+	if after := alarms.ReplaceAllString(metrics(other), ""); after != before || !strings.Contains(after, "gatehouse_sealed 0\n") {
 		t.Errorf("before another tenant's verification:\n%s\nafter it:\n%s", before, after)
 	}
 	verify(other)

@@ -33,7 +33,8 @@ func TestEveryOutcomeOfATestTenant(t *testing.T) {
 			"review": "review", "review.approved": "review", "review.rejected": "review",
 			"document.print": "review", "document.unconfirmed": "review", "document.specimen": "review",
 			"document.no_mrz": "review", "document.unknown_layout": "review", "document.unsupported_script": "review",
-			"document.under_age": "review", "subject.name_mismatch": "review"}[o.Name]
+			"document.under_age": "review", "subject.name_mismatch": "review",
+			"screening.hit": "review", "duplicate.face": "review", "blocklist.face": "review"}[o.Name]
 		if strings.HasSuffix(o.Name, "_missing") {
 			slot = "document_back"
 		}

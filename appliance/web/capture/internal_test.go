@@ -154,7 +154,7 @@ func TestFieldsNeedNoBudget(t *testing.T) {
 }
 
 func TestOneEncryptedPictureAtATime(t *testing.T) {
-	r := httptest.NewRequest("PUT", "/", nil)
+	r := httptest.NewRequest("PUT", "/?replace", nil)
 	r.Header.Set("Content-Type", envelope.MediaType)
 	r.SetPathValue("slot", "selfie")
 	v := &visit{Handler: &Handler{envelopes: newLimiter(envelopeQuota())}, r: r}
