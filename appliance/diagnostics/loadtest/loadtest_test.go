@@ -8,6 +8,7 @@ import (
 	"math"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -96,6 +97,39 @@ func TestWhatAClusterCarries(t *testing.T) {
 		r := test(t, c, Ramp, Ramp.Rate(carries), 5*time.Minute)
 		if !near(r.Most, 120, 0.05) || r.Refused == 0 || !r.Passed() {
 			t.Errorf("the ramp found %+v", r)
+		}
+	})
+}
+
+// Back-pressure neither ends a measurement nor changes its result, and refused callers do not flood the node.
+func TestThroughputUnderBackPressure(t *testing.T) {
+	for _, workers := range []int{1, 2, 16} {
+		for _, queue := range []int{0, workers, 2 * workers} {
+			synctest.Test(t, func(t *testing.T) {
+				c := &cluster{workers: workers, queue: queue}
+				var refused atomic.Int64
+				carries, err := MeasureThroughput(t.Context(), workers, func(ctx context.Context) Outcome {
+					o := c.verify(ctx)
+					if o.Kind == Refused {
+						refused.Add(1)
+					}
+					return o
+				})
+				if err != nil || !near(carries, 60*float64(workers), 0.01) {
+					t.Errorf("%d workers, a queue of %d: %v a minute, %v", workers, queue, carries, err)
+				}
+				if n := int(refused.Load()); n == 0 || queue > 0 && n > 2*workers {
+					t.Errorf("%d workers, a queue of %d: %d were refused", workers, queue, n)
+				}
+			})
+		}
+	}
+}
+
+func TestThroughputOfAClusterWithoutRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if _, err := MeasureThroughput(t.Context(), 2, (&cluster{}).verify); !errors.Is(err, ErrNoRoom) {
+			t.Errorf("everything was refused: %v", err)
 		}
 	})
 }

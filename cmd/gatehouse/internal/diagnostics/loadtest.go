@@ -111,7 +111,7 @@ func (l *loadTest) run(ctx context.Context, c *cli.Call, args []string) error {
 	defer end()
 	v := &loadGenerator{people: people, callers: callers}
 	t.Verify = v.verifyNext
-	if first := v.verifyNext(ctx); first.Kind != "" {
+	if first := v.verifyNext(ctx); first.Kind != "" && first.Kind != loadtest.Refused {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
