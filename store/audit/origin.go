@@ -23,7 +23,7 @@ func Origin(cluster, tenant string, epoch int64) (string, error) {
 	if epoch < 1 || epoch > maxInteger {
 		return "", fmt.Errorf("%w: epoch %d is out of range (epochs start at 1)", ErrOrigin, epoch)
 	}
-	return fmt.Sprintf("%s/%s/e%d", cluster, tenant, epoch), nil
+	return cluster + "/" + tenant + "/e" + strconv.FormatInt(epoch, 10), nil
 }
 
 // ParseOrigin is the inverse of Origin.

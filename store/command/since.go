@@ -205,22 +205,23 @@ func clearNewerFields[M proto.Message](m M, version uint32) M {
 }
 
 func fieldName(f protoreflect.FieldDescriptor) string {
-	return fmt.Sprintf("%s.%s", f.Parent().Name(), f.Name())
+	return string(f.Parent().Name()) + "." + string(f.Name())
 }
 
 // walkMessages calls do for m and then for each nested message.
 func walkMessages(m protoreflect.Message, do func(protoreflect.Message)) {
 	do(m)
-	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
-		switch {
-		case f.Message() == nil || f.IsMap(): // our maps hold no messages
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() { // Range would also convert the value of every scalar field
+		switch f := fields.Get(i); {
+		case f.Message() == nil || f.IsMap() || !m.Has(f): // our maps hold no messages
 		case f.IsList():
-			for i := range v.List().Len() {
-				walkMessages(v.List().Get(i).Message(), do)
+			list := m.Get(f).List()
+			for j := range list.Len() {
+				walkMessages(list.Get(j).Message(), do)
 			}
 		default:
-			walkMessages(v.Message(), do)
+			walkMessages(m.Get(f).Message(), do)
 		}
-		return true
-	})
+	}
 }

@@ -274,7 +274,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 			return a.tick()
 		}
 		if a.Tenant != "" {
-			_, err := a.loadTenant()
+			_, err := loadShared[command.Tenant](&a.tx, tenants, key(a.Tenant))
+			if errors.Is(err, ErrNotFound) {
+				return refuse(NoTenant)
+			}
 			return err
 		}
 		return nil
@@ -354,7 +357,7 @@ func (a *applier) appendEvent(log string, e *command.Event) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	name, err := logOrigin(a, log)
+	name, err := a.logOrigin(log)
 	if err != nil {
 		return 0, err
 	}

@@ -49,8 +49,18 @@ func resolveLogRow(r reader, log string) string {
 
 // logOrigin returns the origin, the permanent name, of the log stored under row.
 func logOrigin(r reader, row string) (string, error) {
-	f, err := load[command.Found](r, meta, metaFound)
-	if err != nil {
+	f, _ := load[command.Found](r, meta, metaFound) // originOf reports a nil record
+	return originOf(f, row)
+}
+
+// logOrigin is like the function logOrigin, but does not decode the bootstrap record for every event.
+func (a *applier) logOrigin(row string) (string, error) {
+	f, _ := loadShared[command.Found](&a.tx, meta, metaFound) // originOf reports a nil record
+	return originOf(f, row)
+}
+
+func originOf(f *command.Found, row string) (string, error) {
+	if f == nil {
 		return "", fmt.Errorf("%w: the cluster's bootstrap record is missing", ErrUnusable)
 	}
 	log, epoch, ok := parseLogRowName(row)

@@ -35,7 +35,7 @@ func (a *applier) isTestLog(log string) (bool, error) {
 	if log == audit.System {
 		return false, nil
 	}
-	t, err := load[command.Tenant](a, tenants, key(log))
+	t, err := loadShared[command.Tenant](&a.tx, tenants, key(log))
 	if errors.Is(err, ErrNotFound) {
 		return false, nil
 	}

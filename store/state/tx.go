@@ -119,6 +119,7 @@ func uint64Key(n uint64) string {
 type tableReader struct {
 	buckets [tableCount]*bolt.Bucket
 	journal *journal // nil unless the tables are those of an open State
+	cache   rowCache
 }
 
 func newRows(tx *bolt.Tx) (*tableReader, error) {
@@ -249,6 +250,9 @@ func (t *tx) get(tb table, k []byte) []byte {
 	if w := t.lastWrite(tb, k); w != nil {
 		return w.value
 	}
+	if row := t.cachedRow(tb, k); row != nil {
+		return row.value
+	}
 	return t.tableReader.get(tb, k)
 }
 
@@ -343,6 +347,7 @@ func (t *tx) flush(h [32]byte, scratch *[]byte) ([32]byte, error) {
 		if err != nil {
 			return h, err
 		}
+		t.cache.update(&w)
 		t.journal.note(w.table, w.key)
 		*scratch = w.appendHashInput((*scratch)[:0], h)
 		h = sha256.Sum256(*scratch)

@@ -1,0 +1,55 @@
+package state
+
+import "google.golang.org/protobuf/proto"
+
+// rowCache holds the rows that nearly every command reads, so that they are looked up and decoded once per
+// bbolt transaction instead of once per entry. Only commands fill it, and the next commit drops it. It mirrors
+// the transaction exactly: flush updates both, and the only other write, of metaApplied, ends the transaction.
+type rowCache [tableCount]map[string]*cachedRow
+
+type cachedRow struct {
+	value   []byte        // nil if the row does not exist
+	decoded proto.Message // nil until loadShared has decoded the value
+}
+
+// cachedRow returns a row from the cache, reading it first if necessary, or nil if its table is not cached.
+func (r *tableReader) cachedRow(t table, k []byte) *cachedRow {
+	if t != meta && t != tenants && t != heads {
+		return nil
+	}
+	row := r.cache[t][string(k)]
+	if row == nil {
+		if r.cache[t] == nil {
+			r.cache[t] = map[string]*cachedRow{}
+		}
+		row = &cachedRow{value: r.get(t, k)}
+		r.cache[t][string(k)] = row
+	}
+	return row
+}
+
+// update replaces a row if it is cached.
+func (c *rowCache) update(w *pendingWrite) {
+	if row := c[w.table][string(w.key)]; row != nil {
+		*row = cachedRow{value: w.value}
+	}
+}
+
+// loadShared is like load, but may return the same message to later commands. The caller must not change it.
+func loadShared[T any, P interface {
+	*T
+	proto.Message
+}](t *tx, tb table, k []byte) (P, error) {
+	row := t.cachedRow(tb, k)
+	if row == nil || t.lastWrite(tb, k) != nil {
+		return load[T, P](t, tb, k)
+	}
+	if m, ok := row.decoded.(P); ok {
+		return m, nil
+	}
+	m, err := load[T, P](t, tb, k)
+	if err == nil {
+		row.decoded = m
+	}
+	return m, err
+}
