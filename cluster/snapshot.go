@@ -225,18 +225,22 @@ func (s *snapshotStore) checkOnce() error {
 
 // yieldingWriter throttles a snapshot transfer in favour of log and state writes, which share the same disk
 // and CPUs. While one is in progress it pauses, for at most yieldMost. If the log was written within
-// yieldAfter, it also pauses for three quarters of the time the last write took. At worst it sends 40 MB a
-// second, so a new node still catches up with a busy one. An idle node sends at full speed. To measure the
-// impact, run make bench-scale.
+// yieldAfter, it also pauses for three quarters of the time the last write took, and keeps below busyRate. At
+// worst it sends about 40 MB a second, so a new node still catches up with a busy one. An idle node sends at
+// full speed. To measure the impact, run make bench-scale.
 type yieldingWriter struct {
 	io.Writer
 	writes *writeTracker
+	ended  time.Time // when the previous Write returned
 }
 
 const (
 	yieldMost  = 3 * time.Millisecond
 	yieldAfter = 200 * time.Millisecond
 	yieldPoll  = 200 * time.Microsecond
+	// busyRate is in bytes per second. Yielding alone is not enough, because a sync of the log also waits for
+	// the transfers that the disk has queued or cached before it.
+	busyRate = 64_000_000
 )
 
 func (y *yieldingWriter) Write(b []byte) (int, error) {
@@ -246,9 +250,16 @@ func (y *yieldingWriter) Write(b []byte) (int, error) {
 	begun := time.Now()
 	n, err := y.Writer.Write(b)
 	if took := time.Since(begun); y.writes.sinceLogWrite() < yieldAfter {
-		nanosleep(min(took*3/4, yieldMost))
+		nanosleep(transferPause(n, took, time.Since(y.ended)))
 	}
+	y.ended = time.Now()
 	return n, err
+}
+
+// transferPause returns how long a busy node pauses after sending n bytes. took is the duration of the write,
+// and elapsed the time since the previous pause.
+func transferPause(n int, took, elapsed time.Duration) time.Duration {
+	return max(min(took*3/4, yieldMost), time.Duration(n)*time.Second/busyRate-elapsed)
 }
 
 // nanosleep sleeps for d. On an otherwise idle process, time.Sleep takes at least a millisecond.
@@ -269,7 +280,7 @@ func (s *snapshotStream) WriteTo(w io.Writer) (int64, error) {
 	if n, err := w.Write(s.header); err != nil {
 		return int64(n), err
 	}
-	n, err := s.copy.WriteTo(&yieldingWriter{w, s.writes})
+	n, err := s.copy.WriteTo(&yieldingWriter{Writer: w, writes: s.writes})
 	return n + int64(len(s.header)), err
 }
 

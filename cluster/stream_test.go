@@ -79,3 +79,16 @@ func streamWaitsBetweenMessages(t *testing.T) {
 		}
 	}
 }
+
+func TestTransferPause(t *testing.T) {
+	const ms = time.Millisecond
+	for name, c := range map[string]struct{ took, elapsed, want time.Duration }{
+		"a fast link is held to the rate":   {0, ms, 9 * ms},
+		"a slow disk needs no pause":        {0, 20 * ms, 0},
+		"a slow link pauses for a set time": {20 * ms, 20 * ms, yieldMost},
+	} {
+		if got := transferPause(busyRate/100, c.took, c.elapsed); got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
+		}
+	}
+}

@@ -7,6 +7,10 @@ const (
 	// idle node. A kill before that slows the next start.
 	maxFreelistPages          = 64 << 10
 	idleCommitsBeforeFreelist = 10
+	// maxPinnedPages replaces maxFreelistPages for the pages that an open Snapshot keeps from being reused.
+	// Every commit adds to them, including the previous freelist, so writing them would slow each commit more
+	// than the last.
+	maxPinnedPages = 4 << 10
 )
 
 // Commit writes the entries applied since the last commit to disk and syncs it. An error is fatal.
@@ -56,7 +60,7 @@ func (s *State) commit() (err error) {
 	tx := s.open
 	s.open, s.rows, s.pending = nil, nil, 0
 	st := s.db.Stats()
-	s.db.NoFreelistSync = st.FreePageN+st.PendingPageN > s.freelistLimit
+	s.db.NoFreelistSync = st.FreePageN+st.PendingPageN > s.freelistLimit || s.snapshots.Load() > 0 && st.PendingPageN > maxPinnedPages
 	s.freelistUnwritten, s.idleCommits = s.db.NoFreelistSync, 0
 	if err := tx.Commit(); err != nil {
 		return s.fail(err)

@@ -14,6 +14,9 @@ func OpenSoonOver(path string, size int64) (*State, error) { return open(path, f
 // List limits the number of free pages that are listed at each commit.
 func (s *State) List(most int) { s.freelistLimit = most }
 
+// HasWrittenFreelist reports whether the last commit included the freelist.
+func (s *State) HasWrittenFreelist() bool { return !s.freelistUnwritten }
+
 // Passing returns a writer that skips the first written bytes, which w already has.
 func Passing(w io.Writer, written int64) io.Writer { return &snapshotWriter{w, written} }
 

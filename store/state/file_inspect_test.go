@@ -347,3 +347,32 @@ func leftForLater(t *testing.T, path string) bool {
 	must(t, errors.Join(s.Inspect(always(&read)), s.Close()))
 	return read > 0
 }
+
+// The pages that an open snapshot pins are not listed at each commit, but again once it is closed.
+func TestPinnedPagesAreListedLater(t *testing.T) {
+	w := founded(t)
+	w.s.DisableSync()
+	w.ok(w.create("ses_1", "sub_1", ""))
+	c := w.command(command.Type_RECORD, "ten_a", nil)
+	c.Events[0].Subject, c.Events[0].Openings = "sub_1", make([]byte, 200<<10)
+	commitListsPages := func() bool {
+		w.ok(c)
+		must(t, w.s.Commit())
+		return w.s.HasWrittenFreelist()
+	}
+	snapshot, err := w.s.Snapshot()
+	must(t, err)
+	defer snapshot.Close()
+	if !commitListsPages() {
+		t.Error("a few pinned pages are not listed")
+	}
+	for n := 0; commitListsPages(); n++ { // each commit frees the pages of the previous opening
+		if n == 200 {
+			t.Fatal("the pinned pages are still listed")
+		}
+	}
+	must(t, snapshot.Close())
+	if !commitListsPages() {
+		t.Error("the free pages are not listed after the snapshot")
+	}
+}

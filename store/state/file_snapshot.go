@@ -20,6 +20,7 @@ type Snapshot struct {
 	Hash        [32]byte
 	Size        int64 // file size in bytes
 	tx          *bolt.Tx
+	state       *State
 }
 
 // Snapshot commits and returns a snapshot. The snapshot includes the freelist, so that the receiver need not
@@ -39,7 +40,8 @@ func (s *State) Snapshot() (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Snapshot{s.index, s.term, s.hash, tx.Size(), tx}, nil
+	s.snapshots.Add(1)
+	return &Snapshot{s.index, s.term, s.hash, tx.Size(), tx, s}, nil
 }
 
 // WriteTo writes the snapshot's file to w. It bypasses the page cache if possible, to avoid evicting pages
@@ -53,7 +55,14 @@ func (c *Snapshot) WriteTo(w io.Writer) (n int64, err error) {
 	return n, err
 }
 
-func (c *Snapshot) Close() error { return c.tx.Rollback() }
+// Close releases the snapshot's pages.
+func (c *Snapshot) Close() error {
+	err := c.tx.Rollback()
+	if err == nil { // a second Close fails
+		c.state.snapshots.Add(-1)
+	}
+	return err
+}
 
 // snapshotWriter makes bbolt copy in chunks of copyBufferSize. That takes an eighth of the system calls of
 // io.Copy, and delays other work on the same cores by half a millisecond.

@@ -60,6 +60,7 @@ type State struct {
 	segments    *segment.Store // sealed leaves of the audit logs
 	stateHashes atomic.Pointer[[]StateHash]
 	latest      atomic.Pointer[StateHash] // last applied entry
+	snapshots   atomic.Int64              // number of open Snapshots
 
 	mu            sync.Mutex
 	open          *bolt.Tx // the open write transaction, nil between commits
