@@ -15,7 +15,6 @@ import (
 	"gatehouse/cluster/peer"
 	"gatehouse/store/command"
 	"gatehouse/store/disk/killpoint"
-	"gatehouse/store/state"
 )
 
 const (
@@ -59,23 +58,24 @@ func (n *Node) Propose(ctx context.Context, c *command.Command) (*command.Answer
 	return a, err
 }
 
+var errNoLeader = errors.New("there is no leader")
+
 // withLeader calls do with the current leader, and retries over a fresh connection while it returns
 // ErrNotLeader.
 func (n *Node) withLeader(ctx context.Context, do func(leader string) error) error {
-	within, cancel := context.WithTimeout(ctx, n.config.leaderTimeout)
-	defer cancel()
+	deadline := time.Now().Add(n.config.leaderTimeout)
 	for {
-		leader, err := n.awaitLeader(within)
-		if err != nil {
-			return err
+		_, leader := n.raft.LeaderWithID()
+		err := errNoLeader
+		if leader != "" {
+			if err = do(string(leader)); !errors.Is(err, ErrNotLeader) {
+				return err
+			}
 		}
-		if err = do(leader); !errors.Is(err, ErrNotLeader) {
-			return err
-		}
-		if !n.sleep(within, retryPause) {
+		if !n.sleep(ctx, retryPause) || !time.Now().Before(deadline) {
 			return fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
-		if n.config.Port != nil {
+		if leader != "" && n.config.Port != nil {
 			n.config.Port.CloseIdle(peer.RPC)
 		}
 	}
@@ -83,27 +83,14 @@ func (n *Node) withLeader(ctx context.Context, do func(leader string) error) err
 
 // downgradeCommand converts a command to the active version, which all members support. Error: ErrVersion.
 func (n *Node) downgradeCommand(c *command.Command) (*command.Command, error) {
-	var active uint64
-	err := n.config.State.View(func(v *state.View) error { active = max(1, v.Version()); return nil })
+	active, err := n.config.State.ActiveVersion()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
-	if c, err = command.Downgrade(c, uint32(active)); errors.Is(err, command.ErrNewer) {
+	if c, err = command.Downgrade(c, uint32(max(1, active))); errors.Is(err, command.ErrNewer) {
 		err = fmt.Errorf("%w: %w", ErrVersion, err)
 	}
 	return c, err
-}
-
-// awaitLeader waits until a leader is known and returns its ID.
-func (n *Node) awaitLeader(ctx context.Context) (string, error) {
-	for {
-		if _, id := n.raft.LeaderWithID(); id != "" {
-			return string(id), nil
-		}
-		if !n.sleep(ctx, retryPause) {
-			return "", fmt.Errorf("%w: there is no leader", ErrUnavailable)
-		}
-	}
 }
 
 // sleep waits for d. It returns false if ctx is done or the node stops first.

@@ -134,6 +134,7 @@ func (s *State) Replace(path string) error {
 	own := s.path
 	s.clearStateHashes()
 	s.journal.reset()
+	s.version.Store(0)
 	if s.open != nil {
 		tx := s.open
 		s.open, s.rows, s.pending = nil, nil, 0

@@ -68,6 +68,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 		return err
 	}
 	s.index, s.term = newest.index, newest.term
+	s.version.Store(0) // mergeMeta may raise it
 	for _, do := range []func() error{
 		h.reportCluster, h.reportSubjects,
 		h.mergeTrust, h.mergeClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders,

@@ -60,6 +60,7 @@ type State struct {
 	segments    *segment.Store // sealed leaves of the audit logs
 	stateHashes atomic.Pointer[[]StateHash]
 	latest      atomic.Pointer[StateHash] // last applied entry
+	version     atomic.Uint64             // active version after that entry; 0 if ActiveVersion must read it
 	snapshots   atomic.Int64              // number of open Snapshots
 
 	mu            sync.Mutex
@@ -255,6 +256,7 @@ func (s *State) begin() error {
 
 // fail records the first fatal error. Nothing is applied or read after it.
 func (s *State) fail(err error) error {
+	s.version.Store(0)
 	if s.failed == nil {
 		s.failed = err
 		if !errors.Is(err, ErrUnusable) && !errors.Is(err, command.ErrUnknown) && !errors.Is(err, ErrClosed) {
@@ -275,6 +277,15 @@ func (s *State) encodeApplied() []byte {
 func (s *State) Applied() (index uint64, hash [32]byte) {
 	m := s.latest.Load()
 	return m.Index, m.Hash
+}
+
+// ActiveVersion returns the same as View.Version. Once an entry has been applied it takes no lock, so a
+// proposal can enter the log while the state is being committed.
+func (s *State) ActiveVersion() (version uint64, err error) {
+	if version = s.version.Load(); version == 0 {
+		err = s.View(func(v *View) error { version = v.Version(); return nil })
+	}
+	return version, err
 }
 
 // Path returns the path of the state file.
@@ -318,6 +329,7 @@ func (s *State) Close() error {
 		s.open, s.rows = nil, nil
 	}
 	s.failed = ErrClosed
+	s.version.Store(0)
 	return errors.Join(err, s.stopInspection(), s.segments.Close(), s.db.Close())
 }
 
@@ -402,6 +414,7 @@ func (s *State) applyEntry(e Entry) (*command.Answer, error) {
 	killpoint.At(killpoint.Applying)
 	before := s.index
 	s.index, s.term, s.hash = e.Index, e.Term, hash
+	s.version.Store(metaUint64(a, metaVersion))
 	s.latest.Store(&StateHash{e.Index, hash})
 	s.recordStateHash(before)
 	return a.answer, nil

@@ -132,3 +132,24 @@ func TestAFoundingOfAVersionThatIsNotKnown(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 }
+
+func TestActiveVersionFollowsTheState(t *testing.T) {
+	w := foundedAt(t, 4)
+	expect := func(want uint64) {
+		t.Helper()
+		if got, err := w.s.ActiveVersion(); got != want || err != nil {
+			t.Errorf("version %d, %v; want %d", got, err, want)
+		}
+	}
+	expect(4)
+	old, _ := copied(t, w.s)
+	w.ok(w.command(command.Type_FINALISE, "", &command.Finalise{Version: 5}))
+	expect(5)
+	must(t, w.s.Replace(old))
+	expect(4)
+	w.ok(w.command(command.Type_RECORD, "ten_a", nil))
+	must(t, w.s.Close())
+	if _, err := w.s.ActiveVersion(); !errors.Is(err, state.ErrClosed) {
+		t.Errorf("after Close: %v", err)
+	}
+}
