@@ -244,7 +244,7 @@ func TestScaleWithoutTheProgram(t *testing.T) {
 	}
 	for _, want := range []string{
 		"figure restart_1m_ready - s goal < 30 skipped:no-binary", "figure restart_1m_ready_after_kill - s goal < 30 skipped:no-binary",
-		"figure catchup_share_of_disk - ratio goal >= 0.5 skipped:no-binary", "figure catchup_p99_ratio - ratio goal <= 1.2 skipped:no-binary",
+		"figure catchup_share_of_disk - ratio goal >= 0.5 skipped:no-binary", "figure catchup_p99_ratio - ratio goal <= 2 skipped:no-binary",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is not in %s", want, out.String())

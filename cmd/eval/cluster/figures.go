@@ -54,7 +54,7 @@ func (s *comparison) figures() (all []figure.Figure) {
 					case m.name == "writes" && n == 1:
 						f = figure.Goal(name, "ratio", 2, ">=", 0.9)
 					case m.name == "writes":
-						f = figure.Goal(name, "ratio", 2, ">=", 1)
+						f = figure.Goal(name, "ratio", 2, ">=", 1.1)
 					case m.name == "p99" && n == 64:
 						f = figure.Goal(name, "ratio", 2, "<=", 1)
 					}

@@ -55,7 +55,7 @@ func (m *Member) Found(ctx context.Context) (*Writer, error) {
 		payload proto.Message
 		event   *command.Event
 	}{
-		{command.Type_FOUND, &command.Found{Cluster: cluster, Node: m.ID, SetupCode: code},
+		{command.Type_FOUND, &command.Found{Cluster: cluster, Node: m.ID, SetupCode: code, Version: command.Version},
 			&command.Event{Action: string(audit.ClusterFound), ObjectType: "cluster", ObjectId: cluster}},
 		{command.Type_SETUP, &command.Setup{SetupCode: code,
 			Tenant: &command.Tenant{Id: w.Tenant, Name: "Specimen Bank", Key: Bytes(80), CreatedNs: time.Now().UnixNano()},
