@@ -38,6 +38,7 @@ type Member struct {
 	Release string // as last reported
 
 	Leads, Votes, Up, Draining, Sealed bool
+	Inference                          bool // it never votes or leads
 
 	Behind, Missing, Jobs int      // entries behind, pictures missing (-1: unknown), verifications in progress
 	Trouble               []string // problems that need an operator
@@ -69,9 +70,15 @@ func (m *Member) hadTrouble(trouble string) bool {
 	return slices.ContainsFunc(m.Trouble, func(t string) bool { return slices.Equal(words(t), words(trouble)) })
 }
 
+// possibleVoters returns the other nodes, without the inference nodes. The cluster does not depend on those, so one that
+// is down or drained must not hold up an upgrade or a rollback.
+func (s *ClusterStatus) possibleVoters() []Member {
+	return slices.DeleteFunc(slices.Clone(s.Others), func(m Member) bool { return m.Inference })
+}
+
 // checkOthersHealthy returns an error unless the other nodes can do without this one.
 func (s *ClusterStatus) checkOthersHealthy() error {
-	for _, m := range s.Others {
+	for _, m := range s.possibleVoters() {
 		if w := m.unavailableReason(); w != "" {
 			return fmt.Errorf("%w: %s %s", ErrNotNow, m.Name, w)
 		}
@@ -81,7 +88,7 @@ func (s *ClusterStatus) checkOthersHealthy() error {
 
 // checkNoneDraining returns an error if another node is being upgraded or maintained.
 func (s *ClusterStatus) checkNoneDraining() error {
-	for _, m := range s.Others {
+	for _, m := range s.possibleVoters() {
 		if m.Draining {
 			return fmt.Errorf("%w: %s is being upgraded, or maintained. Complete that there first; if nobody is working on it, run 'gatehouse "+
 				"cluster drain %s --undo'", ErrNotNow, m.Name, m.Name)
@@ -98,7 +105,7 @@ func (s *ClusterStatus) hasOtherVoter() bool {
 // checkLeaderLast returns an error if this node is the leader and another has yet to be upgraded. Otherwise
 // leadership would move back and forth.
 func (s *ClusterStatus) checkLeaderLast(to string) error {
-	for _, m := range s.Others {
+	for _, m := range s.possibleVoters() {
 		if s.Self.Leads && m.Release != to {
 			return fmt.Errorf("%w: this node leads, so it comes last: upgrade %s first", ErrNotNow, m.Name)
 		}

@@ -168,7 +168,7 @@ func (n *node) restart(ctx context.Context) error {
 	}
 	n.mu.Lock()
 	for _, o := range n.nodes {
-		if o != n && !o.Up {
+		if !o.Inference && o != n && !o.Up {
 			n.Errorf("%s and %s are away at one time", n.Name, o.Name)
 		}
 	}
@@ -432,5 +432,23 @@ func TestReleaseThatCannotBePrepared(t *testing.T) {
 		is(t, n.server().Apply(t.Context()), nil)
 		is(t, lacking.RollBackToPrevious(t.Context()), upgrade.ErrUnfit, old)
 		untouched(newer)
+	})
+}
+
+// An inference node that is down, drained and on the old release holds up neither an upgrade nor a rollback.
+func TestInferenceNodeHoldsNothingUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, "one", "two", "three", "gpu")
+		gpu := c.nodes[3]
+		gpu.Votes, gpu.Up, gpu.Draining = false, false, true
+		is(t, c.nodes[1].server().Apply(t.Context()), upgrade.ErrNotNow, "gpu")
+		gpu.Inference = true
+		for _, i := range []int{1, 2, 0} {
+			is(t, c.nodes[i].server().Apply(t.Context()), nil)
+		}
+		is(t, c.nodes[0].server().RollBackToPrevious(t.Context()), nil)
+		if got := []string{c.nodes[0].Release, c.nodes[1].Release, c.nodes[2].Release}; !slices.Equal(got, []string{old, newer, newer}) {
+			t.Errorf("the releases are %v", got)
+		}
 	})
 }

@@ -151,8 +151,8 @@ Changes the release of this server's node, while the other nodes keep serving:
 
 Upgrade one server at a time, the leader last. The command fails if another node is down
 or being upgraded. On the leader, it also fails until all other nodes are upgraded, and
-names the server to upgrade first. If the command or the server crashes, run the command
-again: it continues where it stopped.
+names the server to upgrade first. It does not wait for inference nodes. If the command
+or the server crashes, run the command again: it continues where it stopped.
 
 On a node with a GPU, the new release shares the current release's CUDA pack if it
 accepts it. Otherwise it needs its own: name that with --runtime, here or when you stage
