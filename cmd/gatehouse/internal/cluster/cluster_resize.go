@@ -21,7 +21,8 @@ needs no NODE. Running verifications finish, and the node's queue and admission 
 follow the new size. A GPU can be added only on a node that was started with --runtime.
 
 The change lasts until the node restarts. For a lasting change, edit 'workers' and
-'device' in the node's configuration file, and send the node SIGHUP.
+'device' in the node's configuration file, and send the node SIGHUP: 'systemctl reload
+gatehouse'.
 
 Example:
   gatehouse cluster resize server-2 --workers 6

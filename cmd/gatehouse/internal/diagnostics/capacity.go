@@ -25,7 +25,8 @@ needs the role monitor in the platform tenant (the tenant that runs the cluster)
 
 The estimate is based on the cost of the verifications since the nodes started. The disk
 forecast uses the growth since the node started, over at most a week. There is no forecast
-in the first hour.
+in the first hour. Only the CPUs' part of the cost is known, so the estimate is too high
+for a node whose GPU is the bottleneck: measure that with 'gatehouse bench verify'.
 
 Example:
   gatehouse capacity --server https://idv-1:8443,https://idv-2:8443,https://idv-3:8443`,
