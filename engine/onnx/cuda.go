@@ -23,6 +23,11 @@ func ParseCUDA(name string) (CUDA, bool) {
 
 // Load implements Device.
 func (c CUDA) Load(n NetworkSpec) (LoadedModel, error) {
+	return loadPinned(func() (LoadedModel, error) { return c.load(n) })
+}
+
+// load creates the network on the calling thread.
+func (c CUDA) load(n NetworkSpec) (LoadedModel, error) {
 	o, err := ort.NewSessionOptions()
 	if err != nil {
 		return nil, err
@@ -49,6 +54,7 @@ func (c CUDA) Load(n NetworkSpec) (LoadedModel, error) {
 		"cudnn_conv_algo_search":       "HEURISTIC", // an exhaustive search takes seconds for each network
 		"cudnn_conv_use_max_workspace": "0",
 		"use_tf32":                     "0", // from Ampere on, the default rounds factors to 10 bits
+		"use_ep_level_unified_stream":  "1", // a stream of the session's own would bring a second pair of handles
 	})
 	if err == nil {
 		err = o.AppendExecutionProviderCUDA(p)
@@ -124,7 +130,8 @@ func (l *cudaModel) Close() error {
 }
 
 // stickyErrors are the errors after which CUDA fails every call in this process (driver_types.h: "must be
-// terminated and relaunched"). The provider reports a failed call by number, and a failed kernel by name.
+// terminated and relaunched"), and an uncorrectable memory error. The provider reports a failed call by number, and
+// a failed kernel by name.
 var stickyErrors = map[int]string{
 	214: "cudaErrorECCUncorrectable",
 	226: "cudaErrorContained",
@@ -138,6 +145,7 @@ var stickyErrors = map[int]string{
 	718: "cudaErrorInvalidPc",
 	719: "cudaErrorLaunchFailure",
 	721: "cudaErrorTensorMemoryLeak",
+	810: "cudaErrorMpsClientTerminated",
 	911: "cudaErrorExternalDevice",
 }
 

@@ -29,6 +29,9 @@ func (r *Runtime) Settle() (err error) {
 // ClassifyCUDAError classifies a message of the CUDA provider.
 func ClassifyCUDAError(text string) error { return classifyCUDAError(errors.New(text)) }
 
+// LoadPinned loads a model on a thread of its own, as CUDA.Load does.
+func LoadPinned(load func() (LoadedModel, error)) (LoadedModel, error) { return loadPinned(load) }
+
 // ReadHealth reads a GPU's health through the given library instead of the driver's.
 func ReadHealth(lib string, gpu int) (Health, bool) {
 	m := nvmlLibrary{name: lib}

@@ -192,6 +192,7 @@ func TestErrorsOfCUDA(t *testing.T) {
 	for text, want := range map[string]error{
 		"CUDA failure 717: operation not supported on global/shared address space ; GPU=0": onnx.ErrLost,
 		"CUDA failure 226: Invalid access of peer GPU memory over nvlink ; GPU=0":          onnx.ErrLost,
+		"CUDA failure 810: MPS client has been terminated by the server ; GPU=0":           onnx.ErrLost,
 		"CUDA error cudaErrorIllegalAddress:an illegal memory access was encountered":      onnx.ErrLost,
 		"Available memory of 1024 is smaller than requested bytes of 4096":                 onnx.ErrMemoryLimit,
 		"CUDA failure 2: out of memory ; GPU=0 ; line=700":                                 nil,

@@ -1,0 +1,51 @@
+package onnx_test
+
+import (
+	"errors"
+	"runtime"
+	"sync"
+	"syscall"
+	"testing"
+
+	"gatehouse/engine/onnx"
+)
+
+// threadCounts is a model that counts its calls by OS thread, and returns its input.
+type threadCounts map[int]int
+
+func (c threadCounts) Run(shape []int64, data []float32) ([]onnx.Output, error) {
+	c[syscall.Gettid()]++
+	return []onnx.Output{{Shape: shape, Data: data}}, nil
+}
+
+func (c threadCounts) Close() error {
+	c[syscall.Gettid()]++
+	return onnx.ErrLost
+}
+
+func TestNetworkStaysOnOneThread(t *testing.T) {
+	calls := threadCounts{}
+	m, err := onnx.LoadPinned(func() (onnx.LoadedModel, error) {
+		calls[syscall.Gettid()]++
+		return calls, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 8 {
+		var caller sync.WaitGroup
+		caller.Go(func() {
+			runtime.LockOSThread() // The thread ends with this goroutine, so each caller has another.
+			if out, err := m.Run(four, count); err != nil || len(out) != 1 {
+				t.Error(out, err)
+			}
+		})
+		caller.Wait()
+	}
+	if err := m.Close(); !errors.Is(err, onnx.ErrLost) || len(calls) != 1 {
+		t.Errorf("closing returned %v; calls by thread: %v", err, calls)
+	}
+	if m, err := onnx.LoadPinned(func() (onnx.LoadedModel, error) { return nil, onnx.ErrMemoryLimit }); m != nil || !errors.Is(err, onnx.ErrMemoryLimit) {
+		t.Error(m, err)
+	}
+}
