@@ -16,6 +16,7 @@ import (
 	"gatehouse/cmd/eval/gpu/standin"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
+	"gatehouse/engine/onnx/fp16"
 )
 
 const (
@@ -55,6 +56,8 @@ func (c *check) run(ctx context.Context, count int) (err error) {
 		figure.Info("gpu_plans_in_warm_up", "plans", 0),
 		figure.Goal("gpu_plans_after_warm_up", "plans", 0, "<=", 0),
 		figure.Goal("gpu_plans_with_varying_shapes", "plans", 0, ">=", 1),
+		figure.Goal("gpu_models_without_fp16", "models", 0, "<=", 0),
+		figure.Goal("gpu_handles_per_network", "handles", 1, "<=", 2),
 		figure.Goal("gpu_handles_after_warm_up", "handles", 0, "<=", 0),
 		figure.Goal("gpu_memory_growth", "bytes", 0, "<=", 0),
 		figure.Goal("gpu_memory_peak", "MiB", 0, "<=", float64(status.MemoryLimit/mebibyte)),
@@ -62,6 +65,7 @@ func (c *check) run(ctx context.Context, count int) (err error) {
 		figure.Goal("gpu_memory_after_failure", "bytes", 0, "<=", 0),
 	)
 	c.report.Measure("gpu_plans_in_warm_up", float64(warm.Plans))
+	c.report.Measure("gpu_handles_per_network", float64(warm.Handles)/float64(c.device.loads.Load()))
 	c.report.Measure("gpu_memory_reserved_of_t4", 100*float64(status.MemoryReserved)/float64(status.Health.Memory))
 	if c.rules, err = ruleset.Default(); err != nil {
 		return err
@@ -75,6 +79,7 @@ func (c *check) run(ctx context.Context, count int) (err error) {
 	if err := c.measureVaryingShapes(); err != nil {
 		return err
 	}
+	c.measureFP16()
 	if err := c.measureFailure(ctx); err != nil {
 		return err
 	}
@@ -167,7 +172,7 @@ func (c *check) tabulateModels() (neverRun int) {
 	t := figure.Table{
 		Title: "Batches through the CUDA provider, after the warm-up",
 		Head:  []string{"model", "inferences in all", "shape", "batches"},
-		Note:  "The stand-in reports no workspace, context or handles, so a real GPU holds more memory.",
+		Note:  "The stand-in counts no memory for workspaces, contexts or handles, so a real GPU holds more memory.",
 	}
 	for _, n := range c.engine.Networks() {
 		name, ready, total := n.Model.Name, n.GPUShapes(c.device.Name()), 0
@@ -197,37 +202,67 @@ func (c *check) tabulateModels() (neverRun int) {
 
 // measureVaryingShapes shows that the count of plans can rise. It gives one network two batch sizes in turn, which
 // the engine never does, and counts the plans that the provider builds when a known size returns.
-func (c *check) measureVaryingShapes() (err error) {
+func (c *check) measureVaryingShapes() error {
 	networks := c.engine.Networks()
 	i := slices.IndexFunc(networks, func(n *onnx.Network) bool { return n.Model.Input.Batch == 0 && len(n.DeclaredGPUShapes()) > 0 })
 	if i < 0 {
 		return errors.New("no model of the pack takes batches of several sizes on a GPU")
 	}
-	m, shape := networks[i].Model, slices.Clone(networks[i].DeclaredGPUShapes()[0])
-	loaded, err := c.device.CUDA.Load(onnx.NetworkSpec{Name: m.Name, Model: c.engine.Pack().Bytes(m), Input: m.Input.Name, Outputs: m.Outputs,
+	plans, err := c.runAlone(networks[i], c.engine.Pack().Bytes(networks[i].Model), 1, 2, 1)
+	if err == nil {
+		c.report.Measure("gpu_plans_with_varying_shapes", float64(plans))
+	}
+	return err
+}
+
+// measureFP16 counts the models whose FP16 variant the provider cannot run, or runs only with new plans each time.
+func (c *check) measureFP16() {
+	failed := 0
+	for _, n := range c.engine.Networks() {
+		if len(n.DeclaredGPUShapes()) == 0 {
+			continue
+		}
+		batch, plans := n.DeclaredGPUShapes()[0][0], int64(0)
+		model, err := fp16.Convert(c.engine.Pack().Bytes(n.Model))
+		if err == nil {
+			plans, err = c.runAlone(n, model, batch, batch)
+		}
+		if err != nil || plans > 0 {
+			fmt.Fprintf(c.report.Progress, "%s in FP16: %d new plans, error: %v\n", n.Model.Name, plans, err)
+			failed++
+		}
+	}
+	c.report.Measure("gpu_models_without_fp16", float64(failed))
+}
+
+// runAlone loads a model file for a network, outside the engine, and runs batches of the given sizes. It returns the
+// number of plans that the last run built.
+func (c *check) runAlone(n *onnx.Network, model []byte, batches ...int64) (plans int64, err error) {
+	m, shape := n.Model, slices.Clone(n.DeclaredGPUShapes()[0])
+	loaded, err := c.device.CUDA.Load(onnx.NetworkSpec{Name: m.Name, Model: model, Input: m.Input.Name, Outputs: m.Outputs,
 		Shape: shape, MemoryLimit: c.engine.Devices()[0].MemoryLimit})
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer func() { err = errors.Join(err, loaded.Close()) }()
 	var before, after standin.Counts
-	for _, shape[0] = range []int64{1, 2, 1} {
+	for _, shape[0] = range batches {
 		before = after
 		if _, err := loaded.Run(shape, make([]float32, shape.Values())); err != nil {
-			return err
+			return 0, err
 		}
 		if after, err = c.state.Counts(); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	c.report.Measure("gpu_plans_with_varying_shapes", float64(after.Plans-before.Plans))
-	return nil
+	return after.Plans - before.Plans, nil
 }
 
 // measureFailure lets the device fail under concurrent verifications, which must all finish, and waits for its
 // memory to be freed.
 func (c *check) measureFailure(ctx context.Context) error {
 	failures := c.engine.Devices()[0].Failures
+	fmt.Fprintln(c.report.Progress, "injecting a failure; ONNX Runtime will log it")
 	if err := c.state.Inject(standin.OutOfMemory); err != nil {
 		return err
 	}

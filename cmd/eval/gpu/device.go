@@ -15,6 +15,7 @@ type observedDevice struct {
 	onnx.CUDA
 	// latency is added to each batch. The stand-in answers at once, so that requests would never queue up.
 	latency atomic.Int64
+	loads   atomic.Int64 // networks, including those that were loaded again with more memory
 
 	mu      sync.Mutex
 	batches map[network]int
@@ -31,6 +32,7 @@ func (d *observedDevice) Load(spec onnx.NetworkSpec) (onnx.LoadedModel, error) {
 	if err != nil {
 		return nil, err
 	}
+	d.loads.Add(1)
 	return &observedModel{loaded, d, spec.Name}, nil
 }
 
