@@ -70,7 +70,7 @@ func TestInferenceNode(t *testing.T) {
 	}
 	voter, inference := survivor(t, a), survivor(t, gpu)
 	ahead := inference
-	ahead.Index, ahead.Applied = voter.Index+1, voter.Index+1
+	ahead.Term, ahead.Index = voter.Term, voter.Index+1 // the lost voters may have acknowledged this entry
 	if _, err := offline.PlanRecovery(gpu.Data, []offline.Survivor{inference}); !errors.Is(err, offline.ErrRecovery) {
 		t.Errorf("the inference node alone: %v", err)
 	}

@@ -142,9 +142,8 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 		}
 		n.watchdog.SetAlarm(watch.Copied, copied != nil && time.Since(copied.At) < copiedAlarmDuration, where)
 		voters := n.voters()
-		if n.directory.IsInferenceNode(n.proposer.Node) {
-			voters = append(voters, n.proposer.Node) // it checks itself against the voters, who ignore it
-		} else if !slices.Contains(voters, n.proposer.Node) {
+		isVoter := slices.Contains(voters, n.proposer.Node)
+		if !isVoter && !n.directory.IsInferenceNode(n.proposer.Node) {
 			continue // the node is still joining
 		}
 		others := map[string][]state.StateHash{}
@@ -153,7 +152,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 				others[id] = r.StateHashes()
 			}
 		}
-		v := watch.CompareStateHashes(n.state.StateHashes(), others, len(voters))
+		v := watch.CompareStateHashes(n.state.StateHashes(), others, len(voters), isVoter)
 		detail := fmt.Sprintf("at entry %d, with %v", v.Index, v.Nodes)
 		n.watchdog.SetAlarm(watch.Differs, v.Outcome == watch.OthersDiverged || v.Outcome == watch.Minority, detail)
 		if waits := n.raft.UndecidedFault(); waits != 0 {

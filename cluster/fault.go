@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"strconv"
+	"slices"
 	"time"
 
 	"gatehouse/cluster/peer"
@@ -67,23 +68,20 @@ func (n *Node) pollFault(f *state.Fault) (shared bool, err error) {
 	if err != nil {
 		return false, errClosing
 	}
-	if len(servers) == 1 && servers[0].ID == n.config.ID {
+	voters := slices.DeleteFunc(servers, func(s Server) bool { return !s.Voter })
+	if len(voters) == 1 && voters[0].ID == n.config.ID {
 		return true, n.checkStateIntegrity()
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
 	defer cancel()
 	own := hex.EncodeToString(f.Digest[:])
-	voters, outcomes := 0, make(chan string, len(servers))
-	for _, s := range servers {
-		switch {
-		case !s.Voter:
-			continue
-		case s.ID == n.config.ID:
+	outcomes := make(chan string, len(voters))
+	for _, s := range voters {
+		if s.ID == n.config.ID {
 			outcomes <- own
-		default:
+		} else {
 			go func() { outcomes <- n.fetchOutcome(ctx, s.ID, f.Index) }()
 		}
-		voters++
 	}
 	agree, differ := 0, 0
 	for range voters {
@@ -94,10 +92,10 @@ func (n *Node) pollFault(f *state.Fault) (shared bool, err error) {
 		default:
 			differ++
 		}
-		if agree > voters/2 {
+		if agree > len(voters)/2 {
 			return true, nil
 		}
-		if voters-differ <= voters/2 {
+		if len(voters)-differ <= len(voters)/2 {
 			return false,
 				fmt.Errorf("%w: the other nodes do not have this failure, so this node's data is damaged: replace it with 'gatehouse cluster replace NODE': %v",
 					state.ErrUnusable, f)
@@ -106,7 +104,7 @@ func (n *Node) pollFault(f *state.Fault) (shared bool, err error) {
 	return false, nil
 }
 
-// checkStateIntegrity checks the state file. A node without peers has no other way to distinguish damage from
+// checkStateIntegrity checks the state file. The only voter has no other way to distinguish damage from
 // a bug.
 func (n *Node) checkStateIntegrity() error {
 	if !n.inspected.IsZero() && time.Since(n.inspected) < reinspectAfter {

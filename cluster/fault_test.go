@@ -279,3 +279,16 @@ func TestHalfBootstrapped(t *testing.T) {
 	}
 	n.found(t)
 }
+
+// Non-voters cannot confirm a fault, so the only voter must rule out damage as if it were alone.
+func TestOnlyVoterChecksItsFileAfterAFault(t *testing.T) {
+	t.Parallel()
+	n, err := enter(t, t.TempDir(), true)
+	ok(t, err)
+	n.found(t)
+	ok(t, n.AddNonvoter(t.Context(), "nod_inference"))
+	if shared, err := n.pollFault(&state.Fault{}); !shared || err != nil || n.inspected.IsZero() {
+		t.Errorf("shared: %v, %v; file checked at %v", shared, err, n.inspected)
+	}
+	ok(t, n.Close())
+}

@@ -152,10 +152,10 @@ func (r *recovery) chooseFirst(peers []Survivor) error {
 	r.First = first.Node
 	for _, s := range peers {
 		switch {
-		case slices.Contains(r.Inference, s.Node) && (s.Applied > first.Index || s.Term > first.Term):
+		case slices.Contains(r.Inference, s.Node) && s.history().IsNewerThan(first.history()):
 			return fmt.Errorf("%w: the inference node %s has entries that no remaining voter has, and it cannot lead. Either restore the backup, "+
 				"if that has entry %d, or give up those entries: delete its line from the peers file, and let it join again as a new node",
-				ErrRecovery, s.Node, s.Applied)
+				ErrRecovery, s.Node, s.Index)
 		case s.Applied > first.Index:
 			return fmt.Errorf("%w: %s knows that entry %d was committed, but %s, which has the newest entries, ends at %d: one of them has "+
 				"changed. Print the lines again", ErrRecovery, s.Node, s.Applied, first.Node, first.Index)

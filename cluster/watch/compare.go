@@ -45,12 +45,12 @@ type Verdict struct {
 }
 
 // CompareStateHashes compares this node's state hashes with the other voters' hashes. A majority is counted
-// among all voters, including this node and unreachable nodes. The hashes are chained, so a difference at one
-// entry persists in all later entries. The most conclusive entry decides.
-func CompareStateHashes(own []state.StateHash, others map[string][]state.StateHash, voters int) Verdict {
+// among all voters, including unreachable ones; this node's hash counts only if isVoter. The hashes are chained,
+// so a difference at one entry persists in all later entries. The most conclusive entry decides.
+func CompareStateHashes(own []state.StateHash, others map[string][]state.StateHash, voters int, isVoter bool) Verdict {
 	best := Verdict{}
 	for _, m := range own {
-		if v := compareHashesAt(m, others, voters); precedence(v.Outcome) >= precedence(best.Outcome) {
+		if v := compareHashesAt(m, others, voters, isVoter); precedence(v.Outcome) >= precedence(best.Outcome) {
 			best = v
 		}
 	}
@@ -64,9 +64,9 @@ func precedence(o Outcome) int {
 }
 
 // compareHashesAt compares the state hashes at one entry.
-func compareHashesAt(own state.StateHash, others map[string][]state.StateHash, voters int) Verdict {
+func compareHashesAt(own state.StateHash, others map[string][]state.StateHash, voters int, isVoter bool) Verdict {
 	v := Verdict{Index: own.Index}
-	votes := map[[32]byte]int{own.Hash: 1}
+	votes := map[[32]byte]int{}
 	for _, node := range slices.Sorted(maps.Keys(others)) {
 		i := slices.IndexFunc(others[node], func(m state.StateHash) bool { return m.Index == own.Index })
 		if i < 0 {
@@ -78,16 +78,15 @@ func compareHashesAt(own state.StateHash, others map[string][]state.StateHash, v
 			v.Nodes = append(v.Nodes, node)
 		}
 	}
-	total := 0
-	for _, n := range votes {
-		total += n
-	}
 	switch {
-	case total == 1:
+	case len(votes) == 0:
 		return Verdict{}
 	case len(v.Nodes) == 0:
 		v.Outcome = Equal
 		return v
+	}
+	if isVoter {
+		votes[own.Hash]++
 	}
 	v.Outcome = Tie
 	for hash, n := range votes {

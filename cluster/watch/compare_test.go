@@ -53,9 +53,32 @@ func TestCompare(t *testing.T) {
 		for node, hashes := range c.others {
 			others[node] = marks(hashes)
 		}
-		v := watch.CompareStateHashes(marks(c.own), others, c.voters)
+		v := watch.CompareStateHashes(marks(c.own), others, c.voters, true)
 		if v.Outcome != c.outcome || v.Index != c.index || !slices.Equal(v.Nodes, c.nodes) {
 			t.Errorf("%s: %v at %d, %v; want %v at %d, %v", c.name, v.Outcome, v.Index, v.Nodes, c.outcome, c.index, c.nodes)
+		}
+	}
+}
+
+func TestInferenceNodeHasNoVoteOnHashes(t *testing.T) {
+	for name, c := range map[string]struct {
+		others string // one hash for each voter that responds; this node's is x
+		voters int
+		want   watch.Outcome
+	}{
+		"the only voter agrees":      {"x", 1, watch.Equal},
+		"the only voter differs":     {"a", 1, watch.Minority},
+		"two of three differ":        {"aa", 3, watch.Minority},
+		"two of three agree":         {"xxa", 3, watch.OthersDiverged},
+		"it does not break a tie":    {"xa", 3, watch.Tie},
+		"no voter has been compared": {"", 3, watch.Unknown},
+	} {
+		others := map[string][]state.StateHash{}
+		for i, hash := range c.others {
+			others[string(rune('a'+i))] = marks(string(hash))
+		}
+		if got := watch.CompareStateHashes(marks("x"), others, c.voters, false).Outcome; got != c.want {
+			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}
 }
@@ -71,7 +94,7 @@ func TestNoTwoNodesAreBothWrong(t *testing.T) {
 					others[string(rune('a'+j))] = marks(hashes)
 				}
 			}
-			if watch.CompareStateHashes(marks(all[i]), others, 3).Outcome == watch.Minority {
+			if watch.CompareStateHashes(marks(all[i]), others, 3, true).Outcome == watch.Minority {
 				wrong++
 			}
 		}
