@@ -40,6 +40,7 @@ four1:
 	VPXOR Y2, Y2, Y2
 	VPXOR Y3, Y3, Y3
 line1:
+	PREFETCHT0 4096(SI)    // a page ahead; an address beyond the mapping is ignored
 	VMOVDQU (SI), Y4
 	VMOVDQU 32(SI), Y5
 	VPBROADCASTD (R13), Y6

@@ -48,17 +48,22 @@ type scanTarget struct {
 	// floor is the minimum similarity that still matters, as float32 bits. It starts at Min, and rises to the
 	// lower bound of the best K rows.
 	floor atomic.Uint32
+
+	mu   sync.Mutex // guards best and the writes to floor
+	best boundHeap  // shared by the workers, since the best K of all rows give a higher floor than those of a part
 }
 
 func (t *scanTarget) loadFloor() float32 { return math.Float32frombits(t.floor.Load()) }
 
-// raiseFloor raises the floor to f. It never lowers it.
-func (t *scanTarget) raiseFloor(f float32) {
-	for {
-		was := t.floor.Load()
-		if math.Float32frombits(was) >= f || t.floor.CompareAndSwap(was, math.Float32bits(f)) {
-			return
-		}
+// raiseFloor notes a row whose similarity is at least low. Once K rows exceed the floor, it rises to the least of them.
+func (t *scanTarget) raiseFloor(low float32) {
+	if low <= t.loadFloor() {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if least, full := t.best.add(low, t.query.K); full {
+		t.floor.Store(math.Float32bits(least))
 	}
 }
 
@@ -154,33 +159,18 @@ func (g *Gallery) runTasks(tasks []scanTask, targets []*scanTarget) []*scanWorke
 	}
 	workers := make([]*scanWorker, max(1, min(g.Workers, rows/lanes*g.blockSize()/bytesPerWorker+1)))
 	groups := g.packProbeGroups(targets)
-	var group sync.WaitGroup
 	for i := range workers {
-		w := &scanWorker{Gallery: g, targets: targets, groups: groups, heaps: make([]boundHeap, len(targets)),
-			hits: make([][]hit, len(targets)), deferred: make([][]hit, len(targets))}
-		workers[i] = w
-		work := func() {
-			w.scratch, _ = g.scratchPool.Get().(*scratch)
-			if w.scratch == nil {
-				w.scratch = newScratch(g.shape)
-			}
-			defer g.scratchPool.Put(w.scratch)
-			for {
-				n := int(next.Add(1)) - 1
-				if n >= len(tasks) || w.isCancelled() {
-					break
-				}
-				w.runTask(tasks[n])
-			}
-			for target := range targets {
-				w.settleDeferred(target)
-			}
-		}
-		if i < len(workers)-1 {
-			group.Go(work)
-		} else {
-			work()
-		}
+		workers[i] = &scanWorker{Gallery: g, targets: targets, groups: groups, hits: make([][]hit, len(targets))}
+	}
+	if len(workers) == 1 {
+		workers[0].run(tasks, &next)
+		return workers
+	}
+	// The caller takes no share. Go keeps the newest goroutine for the core that started it, and another core sleeps
+	// for some 50 µs before it takes that one. If the caller waits, its own core runs it at once.
+	var group sync.WaitGroup
+	for _, w := range workers {
+		group.Go(func() { w.run(tasks, &next) })
 	}
 	group.Wait()
 	return workers
@@ -210,23 +200,41 @@ type scanWorker struct {
 	*scratch
 	targets []*scanTarget
 	groups  [][]int8
-	heaps   []boundHeap
 	hits    [][]hit
-	// deferred holds rows that the sketch cannot rule out yet, but that are probably below the floor. Their
-	// high is the value that bound.estimate returns.
-	deferred [][]hit
 }
 
-// scratch holds a kernel's output for one task.
+// scratch holds a worker's buffers, which later passes reuse.
 type scratch struct {
+	// bounds, masks and sums are a kernel's parameters and output for one task.
 	bounds []bound
 	masks  []uint16
 	sums   []int32
+	// likely and deferred hold rows that the sketch cannot rule out, with the high that bound.estimate returns.
+	likely   []hit             // those of one task and target that probably raise the floor
+	deferred [passProbes][]hit // the others, by target
 }
 
 func newScratch(s shape) *scratch {
 	blocks := max(firstTaskBlocks, taskBytes/s.blockSize())
-	return &scratch{make([]bound, probesPerTile), make([]uint16, probesPerTile*blocks), make([]int32, probesPerTile*blocks*lanes)}
+	return &scratch{bounds: make([]bound, probesPerTile), masks: make([]uint16, probesPerTile*blocks), sums: make([]int32, probesPerTile*blocks*lanes)}
+}
+
+// run scans tasks until none is left. next counts those that any worker has taken.
+func (w *scanWorker) run(tasks []scanTask, next *atomic.Int64) {
+	if w.scratch, _ = w.scratchPool.Get().(*scratch); w.scratch == nil {
+		w.scratch = newScratch(w.shape)
+	}
+	defer w.scratchPool.Put(w.scratch)
+	for {
+		n := int(next.Add(1)) - 1
+		if n >= len(tasks) || w.isCancelled() {
+			break
+		}
+		w.runTask(tasks[n])
+	}
+	for target := range w.targets {
+		w.settle(target, &w.deferred[target])
+	}
 }
 
 // kernelWidth returns the kernel width for the group that starts at target i. A final group of two or three
@@ -289,7 +297,8 @@ func (w *scanWorker) refineHits(t scanTask, target int, c probeSlot) {
 		start := (first + b) * lanes
 		mask &= uint16(1<<min(lanes, t.to-start) - 1<<max(0, t.from-start)) // only the task's rows
 		sums := w.sums[c.index(b)*lanes:][:lanes]
-		if w.deferRows(target, &w.bounds[c.at], s, start, mask, sums) {
+		if bits.OnesCount16(mask) <= deferredPerBlock {
+			w.deferRows(target, &w.bounds[c.at], s, start, mask, sums)
 			continue
 		}
 		w.kernel.completeSums(s, first+b, q.lines, sums)
@@ -300,48 +309,45 @@ func (w *scanWorker) refineHits(t scanTask, target int, c probeSlot) {
 			w.addHit(target, hit{s, uint32(row), high}, low)
 		}
 	}
+	w.settle(target, &w.likely)
 	if len(w.deferred[target]) >= maxDeferred {
-		w.settleDeferred(target)
+		w.settle(target, &w.deferred[target])
 	}
 	if len(w.hits[target]) > 4*MaxK {
 		w.hits[target] = w.hitsAboveFloor(target)
 	}
 }
 
-// deferRows defers the masked rows of the block that begins at row start, unless they are many or one is likely
-// to raise the floor. The floor rises during the scan, so most deferred rows are never read again.
-func (w *scanWorker) deferRows(target int, b *bound, s *segment, start int, mask uint16, sums []int32) bool {
-	if bits.OnesCount16(mask) > deferredPerBlock {
-		return false
-	}
-	deferred, floor := w.deferred[target], w.targets[target].loadFloor()
+// deferRows sets aside the masked rows of the block that begins at row start: until the end of the task if they are
+// likely to raise the floor, and otherwise until the end of the scan, by when the floor rules out most of them.
+func (w *scanWorker) deferRows(target int, b *bound, s *segment, start int, mask uint16, sums []int32) {
+	floor := w.targets[target].loadFloor()
 	for ; mask != 0; mask &= mask - 1 {
 		lane := bits.TrailingZeros16(mask)
-		likely, high := b.estimate(sums[lane], s.scales[start+lane], s.rough[start+lane])
-		if likely >= floor {
-			return false
+		row := start + lane
+		if estimate, high := b.estimate(sums[lane], s.scales[row], s.rough[row]); estimate >= floor {
+			w.likely = append(w.likely, hit{s, uint32(row), high})
+		} else {
+			w.deferred[target] = append(w.deferred[target], hit{s, uint32(row), high})
 		}
-		deferred = append(deferred, hit{s, uint32(start + lane), high})
 	}
-	w.deferred[target] = deferred
-	return true
 }
 
-// settleDeferred compares the deferred rows that the current floor does not rule out, using their floats.
-func (w *scanWorker) settleDeferred(target int) {
+// settle empties a list of deferred rows. Those that the current floor does not rule out are compared by their floats.
+func (w *scanWorker) settle(target int, list *[]hit) {
 	const ahead = 4 // rows that are loaded while one is compared
 	q := w.targets[target]
 	threshold := q.bound(q.loadFloor()).threshold
-	rows := slices.DeleteFunc(w.deferred[target], func(h hit) bool { return h.high < threshold })
+	rows := slices.DeleteFunc(*list, func(h hit) bool { return h.high < threshold })
+	loaded := 0
 	for i, h := range rows {
-		if i+ahead < len(rows) {
-			next := rows[i+ahead]
-			prefetch(&next.segment.row(int(next.row))[0], w.dimension)
+		for ; loaded < min(i+1+ahead, len(rows)); loaded++ {
+			prefetch(&rows[loaded].segment.row(int(rows[loaded].row))[0], w.dimension)
 		}
 		similarity := float32(dot(h.segment.row(int(h.row)), q.vector))
 		w.addHit(target, hit{h.segment, h.row, similarity + slack}, similarity-slack)
 	}
-	w.deferred[target] = rows[:0]
+	*list = rows[:0]
 }
 
 // addHit keeps a row whose similarity is at least low if it may belong to the result, and raises the floor.
@@ -354,9 +360,7 @@ func (w *scanWorker) addHit(target int, h hit, low float32) {
 		return
 	}
 	w.hits[target] = append(w.hits[target], h)
-	if least, full := w.heaps[target].add(clampLowerBound(low), q.query.K); full {
-		q.raiseFloor(least)
-	}
+	q.raiseFloor(clampLowerBound(low))
 }
 
 // clampLowerBound adjusts a lower bound for the clamping of similarities: all rows above 1 tie, and so do all
