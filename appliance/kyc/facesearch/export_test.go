@@ -15,3 +15,12 @@ func (k *Manager) MergeRuns(ctx context.Context, tenant string) (int, error) {
 	view, err := k.syncedView(all[1])
 	return len(view.lists[subjects].all()), err
 }
+
+// RebuildNow rebuilds the active model's galleries in the caller's goroutine. report is called after each face.
+func (k *Manager) RebuildNow(ctx context.Context, tenant string, report func(done, of int)) error {
+	_, all, err := k.getGalleries(tenant)
+	if err != nil {
+		return err
+	}
+	return k.rebuild(ctx, all[0].modelGalleries, report)
+}

@@ -3,6 +3,7 @@ package facesearch_test
 import (
 	"context"
 	"os"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -174,4 +175,36 @@ func TestErasureWithoutAFaceKeepsTheSnapshot(t *testing.T) {
 	if _, err := os.Stat(w.file(home, "subjects")); err != nil {
 		t.Errorf("the snapshot is gone although no face was removed: %v", err)
 	}
+}
+
+// Templates are decrypted outside the state's lock. An erasure still removes a face that a rebuild has already added,
+// has decrypted but not added, or has yet to read, and does so before any search.
+func TestErasureDuringARebuild(t *testing.T) {
+	const people = 600 // more than one batch
+	w := founded(t)
+	w.many(home, 0, people)
+	k := w.loaded()
+	erased := []uint64{0, 100, people - 1}
+	if err := k.RebuildNow(t.Context(), home, func(done, _ int) {
+		if done != 1 {
+			return
+		}
+		for _, p := range erased {
+			w.erase(home, subject(p))
+		}
+		if err := k.SyncRemoval(home); err != nil {
+			t.Error(err)
+		}
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if n, _ := k.Size(); n != people-len(erased) {
+		t.Errorf("the galleries hold %d templates, want %d", n, people-len(erased))
+	}
+	for _, p := range erased {
+		if got, _ := k.find(t, home, probe(p, 0), facesearch.Query{}); slices.Contains(got, session(p)) {
+			t.Errorf("%d was erased and is found", p)
+		}
+	}
+	k.whole(t, home, people-len(erased), 0)
 }
