@@ -15,6 +15,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance"
 	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/perception"
@@ -44,6 +45,7 @@ func readyFigures(rows int) []figure.Figure {
 // ready measures how long a node waits for its galleries: when rebuilt from the state's sealed templates, and
 // when read from the encrypted snapshot and checked against the state.
 func (s *comparison) ready(ctx context.Context, rows int) error {
+	defer runtime.KeepAlive(appliance.Ballast()) // as in a node
 	s.Declare(readyFigures(rows)...)
 	dir, err := os.MkdirTemp(s.dir, "ready")
 	if err != nil {
