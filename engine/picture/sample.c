@@ -75,49 +75,73 @@ typedef struct {
   double x, y, w;
 } point;
 
-// split8 splits eight coordinates into whole pixels and fractions. It returns false unless all are in [0, limit).
-AVX2 static inline bool split8(__m256d a, __m256d b, double limit, __m256i *whole, __m256 *fraction) {
-  if (_mm256_movemask_pd((__m256d)((a >= 0) & (a < limit) & (b >= 0) & (b < limit))) != 15)
+// split8 splits eight coordinates into whole pixels and fractions, after clamping them to [0, limit]. It returns
+// false if a coordinate lies outside, and outside is black.
+AVX2 static inline bool split8(__m256d a, __m256d b, double limit, bool replicate, __m256i *whole, __m256 *fraction) {
+  if (!replicate && _mm256_movemask_pd((__m256d)((a >= 0) & (a < limit) & (b >= 0) & (b < limit))) != 15)
     return false;
+  a = _mm256_min_pd(_mm256_max_pd(a, _mm256_setzero_pd()), _mm256_set1_pd(limit)); // NaN becomes 0
+  b = _mm256_min_pd(_mm256_max_pd(b, _mm256_setzero_pd()), _mm256_set1_pd(limit));
   __m128i i = _mm256_cvttpd_epi32(a), j = _mm256_cvttpd_epi32(b);
   *whole = _mm256_set_m128i(j, i);
   *fraction = _mm256_set_m128(_mm256_cvtpd_ps(b - _mm256_cvtepi32_pd(j)), _mm256_cvtpd_ps(a - _mm256_cvtepi32_pd(i)));
   return true;
 }
 
-AVX2 static inline __m256 channel8(__m256i pixels, int c) {
-  return _mm256_cvtepi32_ps(_mm256_and_si256(_mm256_srli_epi32(pixels, 8 * c), _mm256_set1_epi32(255)));
+// pairs8 holds eight bytes from each of eight offsets: red, green, blue and red; then green, blue and two spare bytes.
+typedef struct {
+  __m256i first, second;
+} pairs8;
+
+// load8 loads the pixels at eight offsets, and their right neighbours. A gather instruction is slower.
+AVX2 static inline pairs8 load8(const uint8_t *pix, __m256i offsets) {
+  int32_t at[8];
+  int64_t v[8];
+  memcpy(at, &offsets, sizeof at);
+  for (int i = 0; i < 8; i++)
+    memcpy(&v[i], pix + at[i], sizeof v[i]);
+  __m256 a = (__m256)(__m256i){v[0], v[1], v[4], v[5]}, b = (__m256)(__m256i){v[2], v[3], v[6], v[7]};
+  return (pairs8){(__m256i)_mm256_shuffle_ps(a, b, 0x88), (__m256i)_mm256_shuffle_ps(a, b, 0xdd)};
+}
+
+AVX2 static inline __m256 byte8(pairs8 p, int i) {
+  return _mm256_cvtepi32_ps(_mm256_and_si256(_mm256_srli_epi32(i < 4 ? p.first : p.second, 8 * (i % 4)), _mm256_set1_epi32(255)));
+}
+
+// add8 adds eight weighted bilinear samples to sum. It returns false if they need the care of bilinear.
+AVX2 static inline bool add8(__m256 sum[3], const bitmap *p, const double x[8], const double y[8], float weight, bool replicate) {
+  __m256i left, top;
+  __m256 fx, fy;
+  if (!split8((__m256d){x[0], x[1], x[2], x[3]}, (__m256d){x[4], x[5], x[6], x[7]}, p->width - 1, replicate, &left, &fx) ||
+      !split8((__m256d){y[0], y[1], y[2], y[3]}, (__m256d){y[4], y[5], y[6], y[7]}, p->height - 1, replicate, &top, &fy))
+    return false;
+  // In the last column and row, the neighbours have the weight 0.
+  const __v8si upper = 3 * ((__v8si)top * p->width + (__v8si)left), lower = upper + (((__v8si)top < p->height - 1) & 3 * p->width);
+  if (_mm256_movemask_epi8((__m256i)(lower > 3 * p->width * p->height - 8)))
+    return false;
+  const pairs8 above = load8(p->pix, (__m256i)upper), below = load8(p->pix, (__m256i)lower);
+  const __m256 w11 = fx * fy * weight, w10 = fy * weight - w11, w01 = fx * weight - w11, w00 = weight - w01 - w10 - w11;
+  for (int c = 0; c < 3; c++)
+    sum[c] += w00 * byte8(above, c) + w01 * byte8(above, 3 + c) + w10 * byte8(below, c) + w11 * byte8(below, 3 + c);
+  return true;
 }
 
 // sample8 computes eight pixels of an affine warp from the samples at from, which it advances.
-AVX2 static void sample8(float *row, const bitmap *p, point *from, int all, double dx, double dy, bool replicate) {
+AVX2 static void sample8(float *restrict row, const bitmap *restrict p, point *restrict from, int all, double dx, double dy, bool replicate) {
   const float weight = 1 / (float)all;
-  const uint8_t *above = p->pix, *below = p->pix + 3 * p->width;
   __m256 sum[3] = {0};
   for (point *f = from; f < from + all; f++) {
     double x[9] = {f->x}, y[9] = {f->y};
     for (int i = 0; i < 8; i++)
       x[i + 1] = x[i] + dx, y[i + 1] = y[i] + dy;
     f->x = x[8], f->y = y[8];
-    __m256i left, top;
-    __m256 fx, fy;
-    // A pixel is loaded as four bytes, so the last column is left to bilinear too.
-    if (!split8((__m256d){x[0], x[1], x[2], x[3]}, (__m256d){x[4], x[5], x[6], x[7]}, p->width - 2, &left, &fx) ||
-        !split8((__m256d){y[0], y[1], y[2], y[3]}, (__m256d){y[4], y[5], y[6], y[7]}, p->height - 1, &top, &fy)) {
-      rgb v[8];
-      for (int i = 0; i < 8; i++)
-        v[i] = bilinear(p, x[i], y[i], weight, replicate);
-      for (int c = 0; c < 3; c++)
-        sum[c] += (__m256){v[0][c], v[1][c], v[2][c], v[3][c], v[4][c], v[5][c], v[6][c], v[7][c]};
+    if (add8(sum, p, x, y, weight, replicate))
       continue;
-    }
-    __m256i at = _mm256_add_epi32(_mm256_mullo_epi32(top, _mm256_set1_epi32(p->width)), left);
-    at = _mm256_add_epi32(at, _mm256_add_epi32(at, at));
-    __m256i p00 = _mm256_i32gather_epi32((const int *)above, at, 1), p01 = _mm256_i32gather_epi32((const int *)(above + 3), at, 1);
-    __m256i p10 = _mm256_i32gather_epi32((const int *)below, at, 1), p11 = _mm256_i32gather_epi32((const int *)(below + 3), at, 1);
-    __m256 w11 = fx * fy * weight, w10 = fy * weight - w11, w01 = fx * weight - w11, w00 = weight - w01 - w10 - w11;
+    rgb v[8];
+    for (int i = 0; i < 8; i++)
+      v[i] = bilinear(p, x[i], y[i], weight, replicate);
     for (int c = 0; c < 3; c++)
-      sum[c] += w00 * channel8(p00, c) + w01 * channel8(p01, c) + w10 * channel8(p10, c) + w11 * channel8(p11, c);
+      sum[c] += (__m256){v[0][c], v[1][c], v[2][c], v[3][c], v[4][c], v[5][c], v[6][c], v[7][c]};
   }
   for (int i = 0; i < 8; i++)
     put(row + 3 * i, (rgb){sum[0][i], sum[1][i], sum[2][i]});

@@ -52,31 +52,33 @@ func (t *Target) Channels() int {
 func (p *Picture) Warp(dst []float32, t *Target, m Transform, mode Mode) {
 	area := t.Width * t.Height
 	p.resampleRows(t.Width, t.Height, m, mode, func(y int, row []float32) {
-		switch {
+		switch at := y * t.Width; {
 		case t.Colour == Grey:
-			out, mean, std := dst[y*t.Width:][:t.Width], t.Mean[0], t.Std[0]
+			out, mean, std := dst[at:][:t.Width], t.Mean[0], t.Std[0]
 			for x := range out {
 				v := row[3*x : 3*x+3 : 3*x+3]
 				out[x] = (rgbToLuma(v[0], v[1], v[2]) - mean) / std
 			}
+		case t.Interleaved:
+			t.normalise(dst[3*at:], 3, 1, row)
 		default:
-			at, step, plane := y*t.Width, 1, area
-			if t.Interleaved {
-				at, step, plane = 3*at, 3, 1
-			}
-			for c := range 3 {
-				s := c
-				if t.Colour == BGR {
-					s = 2 - c
-				}
-				mean, scale := t.Mean[c], 1/t.Std[c]
-				out := dst[at+c*plane:]
-				for x := range t.Width {
-					out[x*step] = (row[3*x+s] - mean) * scale
-				}
-			}
+			t.normalise(dst[at:], 1, area, row)
 		}
 	})
+}
+
+// normalise writes a row of RGB pixels to dst, where pixels lie step apart and channels lie plane apart.
+func (t *Target) normalise(dst []float32, step, plane int, row []float32) {
+	red, blue := 0, 2
+	if t.Colour == BGR {
+		red, blue = 2, 0
+	}
+	r, g, b := dst[red*plane:], dst[plane:], dst[blue*plane:]
+	meanR, meanG, meanB := t.Mean[red], t.Mean[1], t.Mean[blue]
+	scaleR, scaleG, scaleB := 1/t.Std[red], 1/t.Std[1], 1/t.Std[blue]
+	for at := 0; len(row) >= 3; at, row = at+step, row[3:] {
+		r[at], g[at], b[at] = (row[0]-meanR)*scaleR, (row[1]-meanG)*scaleG, (row[2]-meanB)*scaleB
+	}
 }
 
 // rgbToLuma returns the luma of ITU-R BT.601.
