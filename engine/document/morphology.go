@@ -60,9 +60,8 @@ func (p greyImage) morphOpen(w, h int) greyImage  { return p.erode(w, h).dilate(
 // pass: the result for n pixels is combined from two overlapping windows whose size is a power of two. The
 // borders are padded with the value outside, which must never affect the result.
 func (p greyImage) rankFilter(w, h int, outside byte, pick func(dst, a, b []byte)) greyImage {
-	out := newGreyImage(p.w, p.h)
-	pad := w / 2
-	line := make([]byte, p.w+2*pad)
+	pad, above := w/2, h/2*p.w
+	line, all := make([]byte, p.w+2*pad), make([]byte, len(p.px)+2*above)
 	for y := range p.h {
 		for i := range pad {
 			line[i], line[pad+p.w+i] = outside, outside
@@ -73,19 +72,17 @@ func (p greyImage) rankFilter(w, h int, outside byte, pick func(dst, a, b []byte
 			n := len(line) - have
 			pick(line[:n], line, line[have:])
 		}
-		pick(out.px[y*p.w:][:p.w], line, line[w-have:])
+		pick(all[above+y*p.w:][:p.w], line, line[w-have:])
 	}
-	pad = h / 2 * p.w
-	all := make([]byte, len(out.px)+2*pad)
-	for i := range pad {
-		all[i], all[pad+len(out.px)+i] = outside, outside
+	for i := range above {
+		all[i], all[above+len(p.px)+i] = outside, outside
 	}
-	copy(all[pad:], out.px)
 	have := 1
 	for ; 2*have <= h; have *= 2 {
 		n := len(all) - have*p.w
 		pick(all[:n], all, all[have*p.w:])
 	}
+	out := greyImage{p.w, p.h, all[:len(p.px)]}
 	pick(out.px, all, all[(h-have)*p.w:])
 	return out
 }

@@ -1,5 +1,6 @@
 #include "pixels.h"
 
+#include <emmintrin.h> // SSE2, which every x86-64 has
 #include <string.h>
 
 void gh_larger(uint8_t *dst, const uint8_t *a, const uint8_t *b, size_t n) {
@@ -21,27 +22,41 @@ static inline int between(double v, int n, float *share) {
   return first;
 }
 
+typedef float four __attribute__((vector_size(16)));
+
+// neighbours returns two adjacent values from each of two places.
+static inline four neighbours(const float *a, const float *b) {
+  double pair[2];
+  memcpy(&pair[0], a, sizeof *pair);
+  memcpy(&pair[1], b, sizeof *pair);
+  return (four)(__m128d){pair[0], pair[1]};
+}
+
 void gh_cell(float *restrict cell, const float *restrict px, int32_t width, int32_t height, double x, double y, double dx, double dy) {
-  int left[GH_CELL_W], have[2] = {-1, -1};
-  float right[GH_CELL_W], rows[2][GH_CELL_W]; // the row below one sample is mostly that above the next
-  for (int i = 0; i < GH_CELL_W; i++)
+  enum { FOURS = (GH_CELL_W + 3) / 4 };
+  int left[4 * FOURS], have[2] = {-1, -1};
+  float right[4 * FOURS];
+  four rows[2][FOURS]; // the row below one sample is mostly that above the next
+  for (int i = 0; i < 4 * FOURS; i++)
     left[i] = between(x + i * dx, width, &right[i]);
   for (int j = 0; j < GH_CELL_H; j++, cell += GH_CELL_W) {
     float down;
     int top = between(y + j * dy, height, &down);
     for (int at = top; at <= top + 1; at++) {
       const float *row = px + (ptrdiff_t)at * width;
-      if (have[at & 1] != at)
-        for (int i = 0; i < GH_CELL_W; i++)
-          rows[at & 1][i] = row[left[i]] + (row[left[i] + 1] - row[left[i]]) * right[i];
+      for (int i = 0; i < 4 * FOURS && have[at & 1] != at; i += 4) {
+        four a = neighbours(row + left[i], row + left[i + 1]), b = neighbours(row + left[i + 2], row + left[i + 3]);
+        four first = _mm_shuffle_ps(a, b, 0x88), second = _mm_shuffle_ps(a, b, 0xdd);
+        rows[at & 1][i / 4] = first + (second - first) * _mm_loadu_ps(right + i);
+      }
       have[at & 1] = at;
     }
-    for (int i = 0; i < GH_CELL_W; i++)
-      cell[i] = rows[top & 1][i] * (1 - down) + rows[~top & 1][i] * down;
+    four mixed[FOURS];
+    for (int i = 0; i < FOURS; i++)
+      mixed[i] = rows[top & 1][i] * (1 - down) + rows[~top & 1][i] * down;
+    memcpy(cell, mixed, GH_CELL_W * sizeof *cell);
   }
 }
-
-typedef float four __attribute__((vector_size(16)));
 
 gh_moments gh_compare(const float *cell, const float *glyph) {
   enum { N = GH_CELL_W * GH_CELL_H };

@@ -212,12 +212,18 @@ func (e *recogniser) read(ctx context.Context, p *picture.Picture, b box, c crop
 	return out, err
 }
 
+// majority is a probability that no other class can exceed, even after rounding. Most steps have such a class among
+// the first few of nearly 19,000.
+const majority = 0.51
+
 // argmaxExcept returns the class with the highest probability, ignoring the class except.
 func argmaxExcept(probability []float32, except int) (best int) {
 	most := float32(-1)
 	for class, p := range probability {
 		if p > most && class != except {
-			best, most = class, p
+			if best, most = class, p; p > majority {
+				break
+			}
 		}
 	}
 	return best

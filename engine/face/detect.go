@@ -211,10 +211,17 @@ func (a *Analyser) detectBoxesAbove(ctx context.Context, v *rotatedView, m pictu
 	inner.Width, inner.Height = max(1, int(math.Round(float64(width)*k))), max(1, int(math.Round(float64(height)*k)))
 	ox, oy := (t.Width-inner.Width)/2, (t.Height-inner.Height)/2
 	crop := picture.Crop(0, 0, float64(width), float64(height), inner.Width, inner.Height).Then(m)
-	part := make([]float32, 3*inner.Width*inner.Height)
-	v.small.Warp(part, &inner, crop, picture.Black)
+	fill := func(_ int, dst []float32) {
+		if inner.Width == t.Width && inner.Height == t.Height {
+			v.small.Warp(dst, &t, crop, picture.Black)
+			return
+		}
+		part := make([]float32, 3*inner.Width*inner.Height)
+		v.small.Warp(part, &inner, crop, picture.Black)
+		a.letterbox(dst, part, &inner, ox, oy)
+	}
 	var boxes []scoredBox
-	err := a.detector.Feed(ctx, t, 1, func(_ int, dst []float32) { a.letterbox(dst, part, &inner, ox, oy) }, func(out []onnx.Output) error {
+	err := a.detector.Feed(ctx, t, 1, fill, func(out []onnx.Output) error {
 		scores, corners := out[0].Data, out[1].Data
 		if len(scores) < 2 || len(corners) != 2*len(scores) {
 			return fmt.Errorf("%s: %w: unexpected output sizes: %d scores and %d box coordinates", a.detector.Model.Name,

@@ -62,39 +62,61 @@ func (p floatImage) mirror() floatImage {
 // blur approximates a Gaussian blur by two box filters in each direction, so that its cost
 // does not depend on the radius. Its sigma is sqrt(2·radius·(radius+1)/3).
 func (p floatImage) blur(radius int) floatImage {
-	return p.boxFilterRows(radius).boxFilterRows(radius).boxFilterRows(radius).boxFilterRows(radius)
+	across, out := newFloatImage(p.width, p.height), newFloatImage(p.width, p.height)
+	for _, from := range []floatImage{p, out} {
+		from.boxFilterRows(across, radius)
+		across.boxFilterColumns(out, radius)
+	}
+	return out
 }
 
-// boxFilterRows averages along the rows and transposes the result, so that the next call averages along the
-// columns.
-func (p floatImage) boxFilterRows(radius int) floatImage {
-	out := newFloatImage(p.height, p.width)
+// row returns row y, or the nearest row if y is outside the image.
+func (p floatImage) row(y int) []float32 { return p.pix[min(max(y, 0), p.height-1)*p.width:][:p.width] }
+
+// boxFilterRows writes the means along the rows to out.
+func (p floatImage) boxFilterRows(out floatImage, radius int) {
 	scale, last := 1/float64(2*radius+1), p.width-1
 	for y := range p.height {
-		row := p.pix[y*p.width:][:p.width]
+		row, means := p.row(y), out.row(y)
 		var sum float64
 		for x := -radius; x < radius; x++ {
 			sum += float64(row[min(max(x, 0), last)])
 		}
-		for x := range row {
+		for x := range means {
 			sum += float64(row[min(x+radius, last)])
-			out.pix[x*p.height+y] = float32(sum * scale)
+			means[x] = float32(sum * scale)
 			sum -= float64(row[max(x-radius, 0)])
 		}
 	}
-	return out
+}
+
+// boxFilterColumns writes the means along the columns to out. It keeps a sum for each column, so that it reads and
+// writes memory in order.
+func (p floatImage) boxFilterColumns(out floatImage, radius int) {
+	scale, sums := 1/float64(2*radius+1), make([]float64, p.width)
+	for y := -radius; y < radius; y++ {
+		for x, v := range p.row(y) {
+			sums[x] += float64(v)
+		}
+	}
+	for y := range p.height {
+		entering, leaving, means := p.row(y+radius), p.row(y-radius), out.row(y)
+		for x, sum := range sums {
+			sum += float64(entering[x])
+			means[x], sums[x] = float32(sum*scale), sum-float64(leaving[x])
+		}
+	}
 }
 
 // normaliseContrast subtracts the background and divides by the root mean square of the remainder within the
 // radius. floor, in grey levels, keeps noise in flat areas from being amplified.
 func (p floatImage) normaliseContrast(background floatImage, radius int, floor float64) floatImage {
-	out, squares := newFloatImage(p.width, p.height), newFloatImage(p.width, p.height)
+	out := newFloatImage(p.width, p.height)
 	for i, v := range p.pix {
-		out.pix[i] = v - background.pix[i]
-		squares.pix[i] = out.pix[i] * out.pix[i]
+		out.pix[i] = (v - background.pix[i]) * (v - background.pix[i])
 	}
-	for i, v := range squares.blur(radius).pix {
-		out.pix[i] /= float32(math.Sqrt(max(float64(v), 0) + floor*floor))
+	for i, meanSquare := range out.blur(radius).pix {
+		out.pix[i] = (p.pix[i] - background.pix[i]) / float32(math.Sqrt(max(float64(meanSquare), 0)+floor*floor))
 	}
 	return out
 }
