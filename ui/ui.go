@@ -13,6 +13,7 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+	"sync"
 	"time"
 	"unicode"
 )
@@ -27,13 +28,15 @@ type Page interface {
 
 // UI renders pages and holds their static files. It is safe for concurrent use.
 type UI struct {
-	pages  map[string]*template.Template
+	// pages parse their templates on first use. Each needs its own copy of the shared parts, and the copies of all
+	// pages would be most of what a node's garbage collector has to scan.
+	pages  map[string]func() (*template.Template, error)
 	assets map[string]Asset // keyed by path
 }
 
-// New parses the templates. It fails only if one is invalid.
+// New parses the templates that all pages share. It fails only if one is invalid.
 func New() (*UI, error) {
-	u := &UI{pages: map[string]*template.Template{}, assets: map[string]Asset{}}
+	u := &UI{pages: map[string]func() (*template.Template, error){}, assets: map[string]Asset{}}
 	links := map[string]string{}
 	for name, kind := range map[string]string{"console.css": "text/css; charset=utf-8", "console.js": "text/javascript; charset=utf-8",
 		"mark.svg": "image/svg+xml"} {
@@ -71,22 +74,26 @@ func New() (*UI, error) {
 		if name == "shell" || strings.HasPrefix(name, "parts-") {
 			continue
 		}
-		t, err := shared.Clone()
-		if err != nil {
-			return nil, err
-		}
-		if u.pages[name], err = t.ParseFS(files, file); err != nil {
-			return nil, err
-		}
+		u.pages[name] = sync.OnceValues(func() (*template.Template, error) {
+			t, err := shared.Clone()
+			if err != nil {
+				return nil, err
+			}
+			return t.ParseFS(files, file)
+		})
 	}
 	return u, nil
 }
 
 // Render writes a page within its shell.
 func (u *UI) Render(w io.Writer, s *Shell, p Page) error {
-	t := u.pages[p.template()]
-	if t == nil {
+	parse := u.pages[p.template()]
+	if parse == nil {
 		return fmt.Errorf("there is no template %s", p.template())
+	}
+	t, err := parse()
+	if err != nil {
+		return err
 	}
 	return t.ExecuteTemplate(w, "shell.html", struct {
 		*Shell
