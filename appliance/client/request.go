@@ -149,12 +149,17 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	return resp, nil
 }
 
-// chunkedReader limits each read to the size of a TLS record (RFC 8446, 5.1). Otherwise a picture would be a
-// single HTTP/2 frame. A node sends nothing until it has a whole frame, so on a slow link it would seem to
-// hang.
+// maxFrameData is the size of a TLS record (RFC 8446, 5.1) less an HTTP/2 frame header (RFC 9113, 4.1). One byte
+// more would cost a second record and system call for each frame.
+const maxFrameData = 16<<10 - 9
+
+// chunkedReader limits each read to what fits into a TLS record. Otherwise a picture would be a single HTTP/2
+// frame. A node sends nothing until it has a whole frame, so on a slow link it would seem to hang.
 type chunkedReader struct{ io.Reader }
 
-func (p chunkedReader) Read(b []byte) (int, error) { return p.Reader.Read(b[:min(len(b), 16<<10)]) }
+func (p chunkedReader) Read(b []byte) (int, error) {
+	return p.Reader.Read(b[:min(len(b), maxFrameData)])
+}
 
 // parseProblem reads the problem document of an error response.
 func parseProblem(resp *http.Response) error {
