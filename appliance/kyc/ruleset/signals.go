@@ -2,8 +2,8 @@ package ruleset
 
 import (
 	"cmp"
-	"slices"
 	"strings"
+	"sync"
 
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
@@ -235,12 +235,17 @@ func Lookup(name string) Signal {
 	if c := ConnectorOf(name); c != "" {
 		return Signal{Name: name, Label: "Connector " + c, Suspicious: true}
 	}
-	all := Signals()
-	if i := slices.IndexFunc(all, func(s Signal) bool { return s.Name == name }); i >= 0 {
-		return all[i]
-	}
-	return Signal{}
+	return signalsByName()[name]
 }
+
+// signalsByName indexes Signals, which a verification looks up hundreds of times.
+var signalsByName = sync.OnceValue(func() map[string]Signal {
+	all := map[string]Signal{}
+	for _, s := range Signals() {
+		all[s.Name] = s
+	}
+	return all
+})
 
 // signalNames returns the names that a rule may use.
 func signalNames() []string {
@@ -261,6 +266,4 @@ func Label(signal string) string { return cmp.Or(Lookup(signal).Label, signal) }
 // signalPairs returns the pairs of signals that share one value, with the lower threshold first.
 func signalPairs() [][2]string { return [][2]string{{PossibleFace, Match}, {NoAttack, Liveness}} }
 
-func isKnown(name string) bool {
-	return slices.Contains(signalNames(), name) || ConnectorOf(name) != ""
-}
+func isKnown(name string) bool { return Lookup(name).Name != "" }
