@@ -111,6 +111,7 @@ func (s *Session) newORTSession() (*ort.DynamicAdvancedSession, error) {
 			return nil, fmt.Errorf("%s: %w: %v", s.name, ErrModel, err)
 		}
 	}
+	defer preferHugePages()()
 	session, err := ort.NewDynamicAdvancedSessionWithONNXData(s.model, []string{s.input}, s.outputs, o)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w: %v", s.name, ErrModel, err)
@@ -234,6 +235,7 @@ func (s *Session) runOnCPU(ctx context.Context, shape []int64, data []float32, u
 // run runs the model, and stops early if ctx is cancelled.
 func (s *Session) run(ctx context.Context, in ort.Value, out []ort.Value) error {
 	defer flushDenormals()()
+	defer preferHugePages()()
 	if ctx.Done() == nil {
 		return s.s.Run([]ort.Value{in}, out)
 	}
