@@ -82,9 +82,10 @@ func (s *benchmark) peer(ctx context.Context) error {
 		ours, theirs, ratios = append(ours, own), append(theirs, other.CPU), append(ratios, other.CPU/own)
 	}
 	t := figure.Table{Title: "A whole verification, beside Python", Head: []string{"program", "CPU ms"},
-		Note: fmt.Sprintf("Medians of %d runs in turn, on one thread, with the models loaded. RapidOCR has its default settings and the same text "+
-			"models, and\nreads every line. Gatehouse reads the lines that it compares with the MRZ, and also looks for an overprint, a ghost "+
-			"portrait, a\nphotocopy and a screen.", peerRounds)}
+		Note: fmt.Sprintf("Medians of %d runs in turn, after a warm-up, on one core and from the same two files. Both decode the files, read the "+
+			"page with the\nsame text models, compare the faces and check liveness. RapidOCR has its default settings: it searches the whole "+
+			"picture at 2,000\npixels and reads every line. Gatehouse searches the page above the MRZ, and reads the lines that it compares "+
+			"with the MRZ. It also\nruns a second face recogniser, and looks for an overprint, a ghost portrait, a photocopy and a screen.", peerRounds)}
 	t.Add("Gatehouse", fmt.Sprintf("%.0f", figure.Median(ours)))
 	t.Add("RapidOCR, OpenCV's YuNet and SFace, MiniFASNet", fmt.Sprintf("%.0f", figure.Median(theirs)))
 	s.Table(t)
