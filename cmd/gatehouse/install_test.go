@@ -68,6 +68,13 @@ func TestDoctor(t *testing.T) {
 		t.Errorf("exit code %d, checks %q", o.code, names)
 	}
 
+	// A GPU and a pack that are not configured yet can be named.
+	o = gatehouse(t, "doctor", "--config", file, "--device", "cuda:0", "--runtime", file, "--json")
+	if o.code != 1 || !strings.Contains(o.stdout, "GPU driver") || !strings.Contains(o.stdout, "this is not a CUDA pack") {
+		t.Errorf("%+v", o)
+	}
+	gatehouse(t, "doctor", "--device", "gpu", "--json").fails(t, 2, "", "unknown device")
+
 	// For a running node, it reports the node's own information.
 	s := serve(t)
 	o = gatehouse(t, "doctor", "--config", saveFile(t, "running.yaml", []byte("data: "+s.Data+"\nlisten: "+strings.TrimPrefix(s.Address, "https://")+"\n")),

@@ -30,7 +30,7 @@ do if it is not right. 'gatehouse install' does the same checks first. The check
 
 If the settings name a GPU, it also checks NVIDIA's driver, the module nvidia-uvm, the
 device files, the service's access to them, each GPU's compute capability and memory,
-and the CUDA pack.
+and the CUDA pack. To check a GPU before you install anything, name it with --device.
 
 If a node runs here, the last rows show its own health and that of its cluster. For the
 details, the profile must have the key of an administrator, or of a client with the role
@@ -42,18 +42,25 @@ file next to the data.
 
 Exit codes: 0 nothing failed; 1 at least one check failed.
 
-Example:
-  gatehouse doctor --json`,
+Examples:
+  gatehouse doctor --json
+  gatehouse doctor --device cuda:0 --runtime gatehouse-cuda.pack`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			config := fs.String("config", "", "check with the settings in this `FILE` (default: "+installer.ConfigFile+", if it exists)")
+			device := fs.String("device", "", "check this `DEVICE` instead of the configured one: cuda:0, or several: cuda:0,cuda:1")
+			pack := fs.String("runtime", "", "check this CUDA pack `FILE` instead of the configured one")
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				if err := cli.CheckArgs(args); err != nil {
+					return err
+				}
+				if _, _, err := cli.ParseDevices(cmp.Or(*device, "cpu")); err != nil {
 					return err
 				}
 				r, err := loadServiceSettings(*config)
 				if err != nil {
 					return err
 				}
+				r.call.Device, r.call.CUDA.Pack = cmp.Or(*device, r.call.Device), cmp.Or(*pack, r.call.CUDA.Pack)
 				s, err := r.requirements(installer.Layout{})
 				if err != nil {
 					return err
