@@ -3,6 +3,7 @@ package membership_test
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"gatehouse/appliance/base/access"
@@ -21,6 +22,9 @@ func TestInferenceNodesNeverVote(t *testing.T) {
 	token, err := a.Invite(t.Context(), access.Caller{}, "", true)
 	must(t, err)
 	old := h.enter(t, h.applicant(t, "old"), token)
+	if err := a.Transfer(t.Context(), access.Caller{}, ""); err == nil || !strings.Contains(err.Error(), "no other node has a vote") {
+		t.Errorf("transfer without a second voter: %v", err)
+	}
 	gpu := h.join(t, "gpu", "old")
 	b, c := h.join(t, "b", ""), h.join(t, "c", "")
 	testwait.For(t, "three voters, and the replacement", func() bool { return len(a.voters(t)) >= 3 && !slices.Contains(h.servers(t), old.id) })

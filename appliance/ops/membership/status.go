@@ -267,6 +267,13 @@ func (s *Service) Transfer(ctx context.Context, c access.Caller, node string) er
 			return problem.New(problem.ClusterState, "the node is already the leader")
 		}
 	}
+	servers, err := s.Raft.Servers()
+	if err != nil {
+		return err
+	}
+	if leader := s.Raft.Status().Leader; !slices.ContainsFunc(servers, func(v cluster.Server) bool { return v.Voter && v.ID != leader }) {
+		return problem.New(problem.ClusterState, "no other node has a vote, so none can lead")
+	}
 	e := proposal.Event(c, audit.NodeTransfer, "node", s.Raft.Status().Leader)
 	e.Facts = map[string]string{"to": node}
 	if err := s.Record(ctx, withoutTenant(c), e); err != nil {

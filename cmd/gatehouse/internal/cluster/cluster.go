@@ -51,11 +51,11 @@ Example:
 				if err := cli.CheckArgs(args); err != nil {
 					return err
 				}
-				var r api.InvitationRequest
+				r, describe := api.InvitationRequest{}, describeInvitation
 				if *noVote { // an earlier release refuses the field
-					r.NoVote = noVote
+					r.NoVote, describe = noVote, describeInferenceInvitation
 				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) { return n.Invite(ctx, r) }, describeInvitation)
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) { return n.Invite(ctx, r) }, describe)
 			}
 		},
 	}
@@ -68,6 +68,10 @@ func describeInvitation(i *api.Invitation) string {
 
 If you start the node yourself, use 'gatehouse cluster join' instead.
 `, cli.FormatTime(i.ExpiresAt), i.Token)
+}
+
+func describeInferenceInvitation(i *api.Invitation) string {
+	return describeInvitation(i) + "\nThe new node will never vote, but it gets the keys and all data: protect it like any node.\n"
 }
 
 func clusterReplaceCommand() cli.Command {
