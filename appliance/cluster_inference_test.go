@@ -95,7 +95,7 @@ func TestInferenceNode(t *testing.T) {
 	from := enabled(t, a, t.TempDir(), t.TempDir())
 	heir := c.Nodes[3]
 	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), heir.ID(t)) == nil })
-	testwait.For(t, "the removal", func() bool { // a change of leader may hide the success of an earlier attempt
+	testwait.For(t, "the removal", func() bool { // an election may hide the success of an earlier attempt
 		return slices.Contains([]int{200, 404}, heir.Home.Admin.Do(t, "DELETE", "/v1/cluster/members/a", nil).Status)
 	})
 	removed := heir.Appliance().Applied()

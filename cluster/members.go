@@ -32,7 +32,7 @@ func (n *Node) Servers() ([]Server, error) {
 // IsLeader reports whether this node believes it is the leader.
 func (n *Node) IsLeader() bool { return n.raft.State() == raft.Leader }
 
-// AddNonvoter adds a node as a non-voter. Like Promote, RemoveServer and TransferLeadership, it must be
+// AddNonvoter adds a node as a non-voter. Like Promote, Demote, RemoveServer and TransferLeadership, it must be
 // called on the leader. Errors: ErrNotLeader, ErrUnavailable, the context's.
 func (n *Node) AddNonvoter(ctx context.Context, id string) error {
 	return n.awaitFuture(ctx, n.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(id), 0, changeTimeout))
@@ -41,6 +41,11 @@ func (n *Node) AddNonvoter(ctx context.Context, id string) error {
 // Promote makes a node a voter.
 func (n *Node) Promote(ctx context.Context, id string) error {
 	return n.awaitFuture(ctx, n.raft.AddVoter(raft.ServerID(id), raft.ServerAddress(id), 0, changeTimeout))
+}
+
+// Demote makes a voter a non-voter.
+func (n *Node) Demote(ctx context.Context, id string) error {
+	return n.awaitFuture(ctx, n.raft.DemoteVoter(raft.ServerID(id), 0, changeTimeout))
 }
 
 // RemoveServer removes a node from the Raft configuration.

@@ -84,6 +84,7 @@ func (s *Service) Handle(mux *http.ServeMux) {
 	})
 	mux.HandleFunc("POST "+certificatePath, s.serveCertificate)
 	mux.HandleFunc("POST "+transferPath, s.serveTransfer)
+	mux.HandleFunc("POST "+demotePath, s.serveDemote)
 	mux.HandleFunc("POST "+resizePath, s.serveResize)
 	mux.HandleFunc("POST "+addressPath, s.serveAddress)
 }

@@ -65,18 +65,26 @@ func (s *Service) reconcileMembers(ctx context.Context) error {
 func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Server, rows []*command.Member) error {
 	voters, down := 0, 0
 	var ready []*command.Member
-	votes := func(node string) bool { // excludes removed members that are still in their grace period
-		return slices.ContainsFunc(servers, func(v cluster.Server) bool { return v.Voter && v.ID == node }) &&
-			slices.ContainsFunc(rows, func(m *command.Member) bool { return m.Id == node && m.RemovedNs == 0 })
+	isMember := func(node string) bool { // excludes removed members that are still in their grace period
+		return slices.ContainsFunc(rows, func(m *command.Member) bool { return m.Id == node && m.RemovedNs == 0 })
+	}
+	votes := func(node string) bool {
+		return isMember(node) && slices.Contains(servers, cluster.Server{ID: node, Voter: true})
 	}
 	replace := func(m *command.Member) error {
+		if m.Replaces == s.Node { // the next leader goes on
+			return s.Raft.TransferLeadership(ctx, "")
+		}
+		if err := s.releaseVote(ctx, m.Replaces); err != nil {
+			return err
+		}
 		return s.proposeAsNode(ctx, command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: m.Replaces}, audit.NodeMemberRemove, "node", m.Replaces)
 	}
 	for _, v := range servers {
 		i := slices.IndexFunc(rows, func(m *command.Member) bool { return m.Id == v.ID && m.RemovedNs == 0 })
 		switch {
 		case v.Voter:
-			if i >= 0 && votes(rows[i].Replaces) { // an earlier attempt stopped after the promotion
+			if i >= 0 && isMember(rows[i].Replaces) { // an earlier attempt stopped after the promotion
 				return replace(rows[i])
 			}
 			voters++
@@ -86,7 +94,7 @@ func (s *Service) promoteReadyNodes(ctx context.Context, servers []cluster.Serve
 		case i < 0 || s.watch.get(v.ID).caughtUp < stablePolls:
 		case !rows[i].NoVote:
 			ready = append(ready, rows[i])
-		case slices.ContainsFunc(rows, func(m *command.Member) bool { return m.Id == rows[i].Replaces && m.RemovedNs == 0 }):
+		case isMember(rows[i].Replaces):
 			return replace(rows[i])
 		}
 	}

@@ -35,6 +35,7 @@ type Raft interface {
 	Servers() ([]cluster.Server, error)
 	AddNonvoter(ctx context.Context, node string) error
 	Promote(ctx context.Context, node string) error
+	Demote(ctx context.Context, node string) error
 	RemoveServer(ctx context.Context, node string) error
 	TransferLeadership(ctx context.Context, node string) error
 	IsAcceptedBy(node string) bool
@@ -241,48 +242,6 @@ func (s *Service) findMember(node string) (*Member, error) {
 		return nil, problem.New(problem.NotFound, "there is no member %.64q; the members are: %s", node, strings.Join(names, ", ")).WithField("node")
 	}
 	return &all[i], nil
-}
-
-// Remove removes a member, even one that is down. It refuses to remove the last voter.
-func (s *Service) Remove(ctx context.Context, c access.Caller, node string) error {
-	if err := s.Raft.Read(ctx); err != nil {
-		return err
-	}
-	m, err := s.findMember(node)
-	if err != nil {
-		return err
-	}
-	servers, err := s.Raft.Servers()
-	if err != nil {
-		return err
-	}
-	if err := s.checkRemovable(servers, m.Node); err != nil {
-		return err
-	}
-	_, err = s.Propose(ctx, withoutTenant(c), command.Type_REMOVE_MEMBER, &command.RemoveMember{Node: m.Node}, nil,
-		proposal.Event(c, audit.NodeMemberRemove, "node", m.Node))
-	return err
-}
-
-// checkRemovable returns an error unless a majority of the remaining voters is up.
-func (s *Service) checkRemovable(servers []cluster.Server, node string) error {
-	voters, up := 0, 0
-	for _, v := range servers {
-		if !v.Voter || v.ID == node {
-			continue
-		}
-		voters++
-		if v.ID == s.Node || s.watch.isUp(v.ID) {
-			up++
-		}
-	}
-	switch {
-	case voters == 0:
-		return problem.New(problem.ClusterState, "the node is the only node with a vote: wait until another node is promoted")
-	case up < voters/2+1:
-		return problem.New(problem.ClusterState, "without this node, only %d of %d voters would answer, which is not a majority", up, voters)
-	}
-	return nil
 }
 
 // SetAddress changes the address of a member's peer port.

@@ -279,6 +279,11 @@ func (s *Service) Transfer(ctx context.Context, c access.Caller, node string) er
 	if err := s.Record(ctx, withoutTenant(c), e); err != nil {
 		return err
 	}
+	return s.moveLeadership(ctx, node)
+}
+
+// moveLeadership requests the transfer until node leads or, if node is empty, any other than the present leader.
+func (s *Service) moveLeadership(ctx context.Context, node string) error {
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 	for from := s.Raft.Status().Leader; ; {
@@ -307,7 +312,12 @@ func (s *Service) requestTransfer(ctx context.Context, node string) error {
 	if s.Raft.IsLeader() {
 		return s.transferLeadership(ctx, node)
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, transferPath, bytes.NewReader([]byte(node)))
+	return s.askLeader(ctx, transferPath, node)
+}
+
+// askLeader sends the leader a request that concerns node.
+func (s *Service) askLeader(ctx context.Context, path, node string) error {
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, path, bytes.NewReader([]byte(node)))
 	if err != nil {
 		return err
 	}
@@ -325,6 +335,9 @@ func (s *Service) requestTransfer(ctx context.Context, node string) error {
 	}
 	if why := problem.ParseFromPeer(b); why != nil {
 		return why
+	}
+	if answer.StatusCode == http.StatusNotFound {
+		return problem.New(problem.ClusterState, "the leader runs an earlier release, which cannot do this: upgrade it first")
 	}
 	return fmt.Errorf("the leader answered with status %d", answer.StatusCode)
 }

@@ -1,0 +1,49 @@
+package membership_test
+
+import (
+	"slices"
+	"testing"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/testwait"
+)
+
+// stopOnceRemoved stops a node as soon as the heir knows of its removal, and checks that the heir can go on alone.
+func stopOnceRemoved(t *testing.T, old, heir *node) {
+	t.Helper()
+	testwait.For(t, "the removal", func() bool { return len(heir.overview(t).Members) == 1 })
+	if slices.Contains(heir.voters(t), old.id) {
+		t.Fatal("the removed node still has a vote, which the other needs for a majority")
+	}
+	old.stop()
+	testwait.For(t, "the heir to lead alone", func() bool { return len(ids(t, heir, false)) == 1 && heir.raft.Read(t.Context()) == nil })
+}
+
+// A removed node exits at once. The other of two voters goes on, whichever of them leads or is asked.
+func TestRemoveOneOfTwoVoters(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ removed, asked int }{
+		"the leader, by itself": {0, 0}, "the leader, by the follower": {0, 1}, "the follower, by the leader": {1, 0}, "the follower, by itself": {1, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := founded(t)
+			a, b := h.nodes[0], h.join(t, "b", "")
+			testwait.For(t, "two voters", func() bool { return h.lead(t).raft.Promote(t.Context(), b.id) == nil })
+			testwait.For(t, "both to know it", func() bool { return len(b.voters(t)) == 2 && a.IsUp(b.id) && b.IsUp(a.id) })
+			old, heir := h.nodes[c.removed], h.nodes[1-c.removed]
+			testwait.For(t, "the request to succeed", func() bool { // an election may get in the way
+				return h.nodes[c.asked].Remove(t.Context(), access.Caller{}, old.id) == nil || len(heir.overview(t).Members) == 1
+			})
+			stopOnceRemoved(t, old, heir)
+		})
+	}
+}
+
+func TestReplaceTheOnlyVoter(t *testing.T) {
+	t.Parallel()
+	h := founded(t)
+	heir := h.join(t, "b", "a")
+	testwait.For(t, "its vote", func() bool { return slices.Contains(heir.voters(t), heir.id) })
+	stopOnceRemoved(t, h.nodes[0], heir)
+}
