@@ -183,10 +183,11 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, replaces string, 
 	if _, err := io.ReadFull(s.Rand, t.Secret); err != nil {
 		return nil, err
 	}
-	for _, m := range s.Directory.All() {
-		if m.Removed || m.NoVote || m.Node == replaces {
-			continue
-		}
+	contacts := slices.DeleteFunc(slices.Clone(s.Directory.All()), func(m Member) bool { return m.Removed || m.NoVote })
+	if len(contacts) > 1 { // the member that is replaced may be lost, but if it is the only one, the new node must ask it
+		contacts = slices.DeleteFunc(contacts, func(m Member) bool { return m.Node == replaces })
+	}
+	for _, m := range contacts {
 		key, err := memberKeyPin(&m)
 		if err != nil {
 			return nil, err
