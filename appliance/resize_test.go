@@ -15,7 +15,7 @@ import (
 	"gatehouse/engine/onnx"
 )
 
-// hostGPUs is a host whose cuda:0 is out of memory, and that has no other GPU.
+// hostGPUs is a host whose cuda:0 computes nothing, and that has no other GPU.
 type hostGPUs struct {
 	mu    sync.Mutex
 	inUse string
@@ -23,7 +23,7 @@ type hostGPUs struct {
 
 func (h *hostGPUs) Device(gpu onnx.CUDA) onnx.Device {
 	if gpu == 0 {
-		return full{}
+		return idleGPU{}
 	}
 	return absentGPU{gpu}
 }

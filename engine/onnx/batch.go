@@ -22,8 +22,7 @@ type batchQueue struct {
 	placed bool   // place has decided; guarded by gpu.loading
 	model  []byte // the file that place chose; nil: the model stays on the CPU
 
-	runs   atomic.Int64
-	agreed atomic.Int64 // the GPU's failure count + 1 when it last agreed with the CPU
+	runs atomic.Int64
 
 	mu      sync.Mutex
 	waiting []*inferenceRequest
@@ -40,13 +39,14 @@ type inferenceRequest struct {
 	shape []int64
 	data  []float32
 	done  chan struct{}
+	ranOn *gpuNetwork
 	out   []Output
 	err   error
 }
 
-// run queues an inference and passes its outputs to use. If the GPU fails, it returns that error as failed
-// and does not call use.
-func (l *batchQueue) run(ctx context.Context, shape []int64, data []float32, use func([]Output) error) (failed, err error) {
+// run queues an inference and passes its network and outputs to use. If the GPU fails, it returns that error
+// as failed and does not call use.
+func (l *batchQueue) run(ctx context.Context, shape []int64, data []float32, use func(*gpuNetwork, []Output) error) (failed, err error) {
 	a := &inferenceRequest{Claim: claimOf(ctx), shape: shape, data: data, done: make(chan struct{})}
 	l.mu.Lock()
 	l.waiting = append(l.waiting, a)
@@ -72,7 +72,7 @@ func (l *batchQueue) run(ctx context.Context, shape []int64, data []float32, use
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	return nil, use(a.out)
+	return nil, use(a.ranOn, a.out)
 }
 
 // cancel removes a queued request. If a batch has already copied its input, it still runs and the result is
@@ -174,16 +174,12 @@ func (l *batchQueue) runBatch(batch []*inferenceRequest, shape Shape) error {
 	if err != nil {
 		return err
 	}
-	if n.fresh { // Each shape has its own kernels, so the CPU checks each anew.
-		n.fresh = false
-		l.agreed.Store(0)
-	}
 	l.gpu.batches.Add(1)
 	l.gpu.pictures.Add(shape[0])
 	l.gpu.recordSuccess()
 	at := int64(0)
 	for _, a := range batch {
-		a.out = l.copyOutputs(out, at, a.shape[0], n.shape[0])
+		a.ranOn, a.out = n, l.copyOutputs(out, at, a.shape[0], n.shape[0])
 		at += a.shape[0]
 	}
 	return nil

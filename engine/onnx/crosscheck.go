@@ -21,22 +21,24 @@ const (
 
 var errGPUMismatch = errors.New("GPU results differ from the CPU's")
 
-// needsCrossCheck reports whether the CPU should repeat the next inference. After a GPU failure, every
-// inference is repeated until GPU and CPU agree. From then on only a sample is repeated, and any result that has
-// left FP16's range.
-func (l *batchQueue) needsCrossCheck(out []Output) bool {
-	return l.runs.Add(1)%repeatEvery == 0 || l.agreed.Load() <= l.gpu.failures.Load() || l.half.Load() && slices.ContainsFunc(out, hasOverflow)
+// needsCrossCheck reports whether the CPU should repeat an inference. Each shape has its own kernels, so
+// every inference of a newly loaded network is repeated until GPU and CPU agree. From then on only a sample is
+// repeated, and any result that has left FP16's range.
+func (n *gpuNetwork) needsCrossCheck(out []Output) bool {
+	l := n.queue
+	return l.runs.Add(1)%repeatEvery == 0 || n.agreed.Load() <= l.gpu.failures.Load() || l.half.Load() && slices.ContainsFunc(out, hasOverflow)
 }
 
 // crossCheck repeats a GPU inference on the CPU and compares the outputs. use receives the CPU's outputs.
-func (s *Session) crossCheck(ctx context.Context, l *batchQueue, shape []int64, data []float32, its []Output, use func([]Output) error) error {
+func (s *Session) crossCheck(ctx context.Context, n *gpuNetwork, shape []int64, data []float32, its []Output, use func([]Output) error) error {
+	l := n.queue
 	failures := l.gpu.failures.Load()
 	return s.runOnCPU(ctx, shape, data, func(ours []Output) error {
 		if cosine := agreement(its, ours); cosine < minCosine {
 			l.rejectFP16()
 			l.gpu.recordFailure(fmt.Errorf("%s: %w: agreement is %.4f", s.name, errGPUMismatch, cosine))
 		} else {
-			l.agreed.Store(failures + 1)
+			n.agreed.Store(failures + 1)
 		}
 		return use(ours)
 	})

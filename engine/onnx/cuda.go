@@ -149,7 +149,7 @@ var stickyErrors = map[int]string{
 	911: "cudaErrorExternalDevice",
 }
 
-// classifyCUDAError adds ErrLost or ErrMemoryLimit to an error of the provider, where one applies.
+// classifyCUDAError adds ErrLost, ErrMemoryLimit or ErrOutOfMemory to an error of the provider, where one applies.
 func classifyCUDAError(err error) error {
 	text := err.Error()
 	for number, name := range stickyErrors {
@@ -159,6 +159,11 @@ func classifyCUDAError(err error) error {
 	}
 	if strings.Contains(text, "is smaller than requested bytes") { // the arena's words for gpu_mem_limit
 		return fmt.Errorf("%w: %w", ErrMemoryLimit, err)
+	}
+	for _, words := range []string{"CUDA failure 2:", "Failed to allocate memory for requested buffer", "CUBLAS failure 3:"} {
+		if strings.Contains(text, words) {
+			return fmt.Errorf("%w: %w", ErrOutOfMemory, err)
+		}
 	}
 	return err
 }

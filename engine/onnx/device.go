@@ -27,6 +27,9 @@ var ErrLost = errors.New("the device is lost to this process")
 // ErrMemoryLimit means that a network needs more than its NetworkSpec.MemoryLimit.
 var ErrMemoryLimit = errors.New("the network has reached its memory limit")
 
+// ErrOutOfMemory means that the device has no free memory, for example because other programs use it.
+var ErrOutOfMemory = errors.New("the device is out of memory")
+
 // NetworkSpec describes a model to load on a Device.
 type NetworkSpec struct {
 	Name        string
@@ -40,14 +43,14 @@ type NetworkSpec struct {
 // Device is an accelerator (a GPU) that runs models.
 type Device interface {
 	Name() string
-	// Load loads a model for one shape. Errors: ErrLost, ErrMemoryLimit.
+	// Load loads a model for one shape. Errors: ErrLost, ErrMemoryLimit, ErrOutOfMemory.
 	Load(NetworkSpec) (LoadedModel, error)
 }
 
 // LoadedModel is a model loaded on a Device.
 type LoadedModel interface {
 	// Run runs one batch. Its outputs are valid until the next call. It is never called concurrently. Errors:
-	// ErrLost, ErrMemoryLimit.
+	// ErrLost, ErrMemoryLimit, ErrOutOfMemory.
 	Run(shape []int64, data []float32) ([]Output, error)
 	Close() error
 }
@@ -221,8 +224,8 @@ func (r *Runtime) newGPU(d Device) *gpu {
 }
 
 // SetDevices replaces Config.Devices and Config.Both while inferences run. Devices are matched by name. A new one
-// takes work once the open networks are warm on it; if it cannot load them, nothing changes. A removed one finishes
-// its running batches and is freed.
+// takes work once the open networks are warm on it; if it cannot load or run them, or computes wrongly, nothing
+// changes. A removed one finishes its running batches and is freed.
 func (r *Runtime) SetDevices(devices []Device, both bool) error {
 	r.changing.Lock()
 	defer r.changing.Unlock()
@@ -244,7 +247,7 @@ func (r *Runtime) SetDevices(devices []Device, both bool) error {
 	return removeGPUs(old, next)
 }
 
-// warmAllOn loads the open networks on a GPU.
+// warmAllOn loads the open networks on a new GPU. It returns an error if the GPU is then suspended.
 func (r *Runtime) warmAllOn(c *gpu) error {
 	r.mu.Lock()
 	sessions := slices.Collect(maps.Values(r.shared))
@@ -256,6 +259,11 @@ func (r *Runtime) warmAllOn(c *gpu) error {
 		if err != nil {
 			return err
 		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.problem != "" {
+		return fmt.Errorf("%s does not work: %s", c.Name(), c.problem)
 	}
 	return nil
 }

@@ -27,6 +27,7 @@ type standIn struct {
 	after   func([]float32)         // called after a run, with each output
 	loading error
 	memory  uint64 // its size, if the driver reports it
+	used    uint64 // by other programs
 	needs   int64  // the least memory limit with which a network runs
 
 	mu         sync.Mutex
@@ -50,7 +51,9 @@ func (d *standIn) Load(n onnx.NetworkSpec) (onnx.LoadedModel, error) {
 	return &onStandIn{d: d, spec: n, Session: d.rt.NewSession(n.Name, n.Model, n.Input, n.Outputs)}, nil
 }
 
-func (d *standIn) Health() (onnx.Health, bool) { return onnx.Health{Memory: d.memory}, d.memory > 0 }
+func (d *standIn) Health() (onnx.Health, bool) {
+	return onnx.Health{Memory: d.memory, Used: d.used}, d.memory > 0
+}
 
 func (d *standIn) openNetworks() int64 {
 	d.mu.Lock()

@@ -28,11 +28,11 @@ type gpuNetwork struct {
 
 	arena    atomic.Int64 // its memory limit in bytes
 	loadedAt atomic.Int64 // the GPU's failure count + 1 when it was loaded; 0 if it is not loaded
+	agreed   atomic.Int64 // the GPU's failure count + 1 when it last agreed with the CPU; 0 after loading
 	unusable bool         // the model does not take this shape; guarded by gpu.loading
 
 	mu     sync.Mutex // held while it runs
 	loaded LoadedModel
-	fresh  bool // it has only warmed up so far
 }
 
 // isReady reports whether the network is warm, and its GPU has not failed since it was loaded.
@@ -55,7 +55,7 @@ func (n *gpuNetwork) unload() error {
 }
 
 // load loads and warms up the network. It returns nil without having loaded it if the network needs more memory,
-// or if the fault lies with the model; the GPU's memory must then be shared out again.
+// or if the fault lies with the model or with FP16; the GPU's memory must then be shared out again.
 func (n *gpuNetwork) load() error {
 	c, s := n.queue.gpu, n.queue.session
 	if err := n.unload(); err != nil { // in case it has just outgrown its limit
@@ -67,14 +67,17 @@ func (n *gpuNetwork) load() error {
 	case err == nil:
 		n.mu.Lock()
 		defer n.mu.Unlock()
-		n.loaded, n.fresh = loaded, true
+		n.loaded = loaded
+		n.agreed.Store(0)
 		n.loadedAt.Store(failures + 1)
-	case errors.Is(err, ErrLost):
+	case errors.Is(err, ErrLost), errors.Is(err, ErrOutOfMemory):
 		return err
 	case errors.Is(err, ErrMemoryLimit):
 		n.arena.Store(2 * n.arena.Load())
 	case errors.Is(err, errWarmUp) && !s.takesBatch(n.shape):
 		n.unusable = true
+	case n.queue.half.Load(): // The trial has not run every shape.
+		n.queue.rejectFP16()
 	default:
 		return err
 	}
@@ -117,7 +120,7 @@ func (c *gpu) arrange() error {
 	for {
 		done, err := c.arrangeNext()
 		switch {
-		case errors.Is(err, errWarmUp):
+		case errors.Is(err, errWarmUp), errors.Is(err, ErrOutOfMemory):
 			c.recordFailure(err) // the next round frees the memory
 		case err != nil:
 			c.outdated.Store(true)

@@ -1,6 +1,7 @@
 package onnx_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -59,6 +60,23 @@ func TestEachShapeIsCrossChecked(t *testing.T) {
 	}
 }
 
+// One shape's agreement does not vouch for another that has run in the meantime.
+func TestShapeIsCrossCheckedUntilItAgrees(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	s := warmOnGPU(t, rt, d)
+	ctx, cancel := context.WithCancel(t.Context())
+	d.before = func(int64) error { cancel(); return nil } // so that nobody checks this batch
+	if err := s.Run(ctx, []int64{5, 4}, make([]float32, 20), ignore); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	double(t, s, 1)
+	d.after = func(v []float32) { clear(v) }
+	double(t, s, 5)
+	if c := rt.Devices()[0]; c.Failures != 1 {
+		t.Errorf("%+v", c)
+	}
+}
+
 // Neither freeing nor loading again needs more than the requests that arrive.
 func TestFailedGPUIsFreedAndLoadedAgain(t *testing.T) {
 	rt, d := withGPU(t, plainGPU)
@@ -100,6 +118,34 @@ func TestNetworkThatNeedsMoreMemory(t *testing.T) {
 		if got, c := fmt.Sprint(s.GPUShapes("gpu:0")), rt.Devices()[0]; got != want || c.Failures != 0 || d.peak > 2<<30 {
 			t.Errorf("needing %d MiB: shapes %s, want %s; peak %d MiB; %+v", needs>>20, got, want, d.peak>>20, c)
 		}
+	}
+}
+
+// A network that outgrows its limit while in use is loaded again, and the GPU goes on working.
+func TestNetworkThatOutgrowsItsLimit(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	s := warmOnGPU(t, rt, d)
+	d.before = func(int64) error { return onnx.ErrMemoryLimit }
+	double(t, s, 1)
+	d.before = nil
+	err := rt.Settle()
+	if c := rt.Devices()[0]; err != nil || c.Failures != 0 || c.Networks != 3 || d.loads != 4 {
+		t.Errorf("%v, %d networks loaded: %+v", err, d.loads, c)
+	}
+}
+
+func TestGPUThatOtherProgramsUse(t *testing.T) {
+	for used, want := range map[uint64]int64{1 << 30: 8 << 30, 12 << 30: 3 << 30, 16 << 30: 0} {
+		rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.memory, d.used = 16<<30, used })
+		double(t, warmOnGPU(t, rt, d), 1)
+		if c := rt.Devices()[0]; c.MemoryLimit != want || c.Failures != 0 {
+			t.Errorf("with %d GiB in use: %+v", used>>30, c)
+		}
+	}
+	rt, d := withGPU(t, func(d *standIn, _ *onnx.Config) { d.loading = onnx.ErrOutOfMemory })
+	double(t, warmOnGPU(t, rt, d), 1)
+	if c := rt.Devices()[0]; !strings.Contains(c.Problem, "out of memory") {
+		t.Errorf("%+v", c)
 	}
 }
 
@@ -188,6 +234,26 @@ func TestDevicesChangeWhileRunning(t *testing.T) {
 	}
 }
 
+// second is another GPU.
+type second struct{ *standIn }
+
+func (second) Name() string { return "gpu:1" }
+
+func TestFailingGPUDoesNotReplaceAWorkingOne(t *testing.T) {
+	rt, d := withGPU(t, plainGPU)
+	p := enginetest.Pack(t)
+	n := rt.NewNetwork(p, p.Find(pack.FaceLandmarks)[0])
+	defer n.Close()
+	if err := n.Warm(); err != nil {
+		t.Fatal(err)
+	}
+	broken := &standIn{t: t, rt: d.rt, before: func(int64) error { return errors.New("no kernel image") }}
+	err := rt.SetDevices([]onnx.Device{second{broken}}, false)
+	if err == nil || !strings.Contains(err.Error(), "no kernel image") || len(n.GPUShapes("gpu:0")) != 3 || broken.openNetworks() != 0 {
+		t.Errorf("%v, %+v", err, rt.Devices())
+	}
+}
+
 func TestErrorsOfCUDA(t *testing.T) {
 	for text, want := range map[string]error{
 		"CUDA failure 717: operation not supported on global/shared address space ; GPU=0": onnx.ErrLost,
@@ -195,11 +261,11 @@ func TestErrorsOfCUDA(t *testing.T) {
 		"CUDA failure 810: MPS client has been terminated by the server ; GPU=0":           onnx.ErrLost,
 		"CUDA error cudaErrorIllegalAddress:an illegal memory access was encountered":      onnx.ErrLost,
 		"Available memory of 1024 is smaller than requested bytes of 4096":                 onnx.ErrMemoryLimit,
-		"CUDA failure 2: out of memory ; GPU=0 ; line=700":                                 nil,
+		"CUDA failure 2: out of memory ; GPU=0 ; line=700":                                 onnx.ErrOutOfMemory,
 		"CUDNN failure 700: another library's number":                                      nil,
 	} {
 		err := onnx.ClassifyCUDAError(text)
-		for _, kind := range []error{onnx.ErrLost, onnx.ErrMemoryLimit} {
+		for _, kind := range []error{onnx.ErrLost, onnx.ErrMemoryLimit, onnx.ErrOutOfMemory} {
 			if errors.Is(err, kind) != (kind == want) {
 				t.Errorf("%v, want %v", err, want)
 			}

@@ -19,10 +19,10 @@ const (
 )
 
 // memoryLimit returns how much of a device's memory the process may use. The other half is left for what the
-// estimates miss, and for other programs.
+// estimates miss, and for other programs. If those already use much of it, a quarter of what is free is left.
 func memoryLimit(h *Health) int64 {
 	if h != nil && h.Memory > 0 {
-		return int64(h.Memory / 2)
+		return int64(min(h.Memory/2, (h.Memory-min(h.Used, h.Memory))/4*3))
 	}
 	return assumedMemory / 2
 }

@@ -57,7 +57,7 @@ type Placement struct {
 type placementState struct {
 	rows       atomic.Pointer[[]Placement]
 	half       atomic.Bool // the model runs in FP16
-	halfFailed atomic.Bool // FP16 has failed a cross-check, and is not tried again
+	halfFailed atomic.Bool // FP16 has failed after the trial, and is not tried again
 	placeAgain atomic.Bool
 }
 
@@ -93,12 +93,12 @@ func (l *batchQueue) place(fit []*gpuNetwork) (model []byte, err error) {
 	case half.Agreement < minFP16Agreement:
 		half.Why = fmt.Sprintf("agreement with the CPU is below %g", minFP16Agreement)
 	case float64(half.Single+half.PerPicture) > maxFP16TimeShare*float64(full.Single+full.PerPicture),
-		half.advantage(cpu, s.rt.cores()) == "" && full.advantage(cpu, s.rt.cores()) != "":
+		half.advantage(cpu, s.rt.Cores()) == "" && full.advantage(cpu, s.rt.Cores()) != "":
 		half.Why = "not clearly faster than fp32"
 	default:
 		best, model, full.Why = &half, halfModel, "fp16 is faster"
 	}
-	if best.Why = best.advantage(t.cpu.time, s.rt.cores()); best.Why == "" {
+	if best.Why = best.advantage(t.cpu.time, s.rt.Cores()); best.Why == "" {
 		best.Why, model = "not faster than the CPU", nil
 	}
 	best.Placed = model != nil
@@ -121,7 +121,7 @@ func (p *Placement) advantage(cpu time.Duration, cores int) string {
 // tryFP16 measures the FP16 variant. If there is none that runs, it returns no model, and the row says why.
 func (l *batchQueue) tryFP16(t *trial) (row Placement, model []byte, err error) {
 	if l.halfFailed.Load() {
-		return l.newRow(FP16, false, "failed a cross-check while in use"), nil, nil
+		return l.newRow(FP16, false, "failed a later run or cross-check"), nil, nil
 	}
 	if model, err = fp16.Convert(l.session.model); err == nil {
 		row, err = t.measure(model, FP16)
@@ -137,6 +137,9 @@ func (l *batchQueue) rejectFP16() {
 	if l.half.Load() {
 		l.halfFailed.Store(true)
 		l.placeAgain.Store(true)
+		for _, n := range l.networks {
+			n.loadedAt.Store(0)
+		}
 	}
 }
 
@@ -199,10 +202,4 @@ func (s *Session) rowsOn(c *gpu) []Placement {
 		why = "not measured: the GPU is suspended"
 	}
 	return []Placement{{Model: s.name, Device: c.Name(), Precision: FP32, Why: why}}
-}
-
-func (r *Runtime) cores() int {
-	r.workers.mu.Lock()
-	defer r.workers.mu.Unlock()
-	return r.workers.count
 }

@@ -15,7 +15,6 @@ import (
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
-	"gatehouse/store/testwait"
 )
 
 // behaviour describes a scripted GPU in one precision.
@@ -23,6 +22,7 @@ type behaviour struct {
 	small, large time.Duration // for a batch of 2, and for any larger one
 	scale        float32       // added to 1, it multiplies the outputs
 	err          error         // of a run
+	badBatch     int64         // the batch size that fails
 	needs        int64         // the least memory limit with which it runs
 }
 
@@ -93,6 +93,9 @@ func (n *scriptedNetwork) Run(shape []int64, data []float32) (out []onnx.Output,
 	}
 	if n.limit < b.needs {
 		return nil, onnx.ErrMemoryLimit
+	}
+	if shape[0] == b.badBatch {
+		return nil, errors.New("no kernel")
 	}
 	if n.took = b.large; shape[0] == 2 {
 		n.took = b.small
@@ -181,6 +184,7 @@ func TestModelIsPlacedWhereItIsFaster(t *testing.T) {
 		"FP16 inaccurate":     {millis(4, 32), with(millis(2, 16), 0.02, nil, 0), "gpu:0 fp32", "below 0.9999"},
 		"FP16 overflows":      {millis(4, 32), with(millis(2, 16), float32(math.Inf(1)), nil, 0), "gpu:0 fp32", "below 0.9999"},
 		"FP16 does not run":   {millis(4, 32), with(millis(2, 16), 0, errors.New("no kernel"), 0), "gpu:0 fp32", "no kernel"},
+		"FP16 fails later":    {millis(4, 32), behaviour{badBatch: 8}, "gpu:0 fp32", "failed a later run"},
 		"needs more memory":   {with(millis(4, 32), 0, nil, 100<<20), millis(4, 32), "gpu:0 fp32", "faster than a core"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -234,24 +238,25 @@ func TestGPUThatIsWrongAtTheStartGetsNoWork(t *testing.T) {
 }
 
 // An overflow is caught in any run, not only in those that are sampled.
-func TestFP16ThatOverflowsLaterGivesWayToFP32(t *testing.T) {
-	rt, n, g := warmLandmarks(t, millis(4, 32), millis(2, 16), nil)
-	want := feedGrey(t, n)
-	feedGrey(t, n)
-	g.mu.Lock()
-	g.fp16.scale = float32(math.Inf(1))
-	g.mu.Unlock()
-	if got := feedGrey(t, n); !slices.Equal(got, want) {
-		t.Errorf("got %v, not the CPU's result", got[:2])
-	}
-	rt.Rest("gpu:0", time.Time{})
-	testwait.Until(t, func() bool {
+func TestFP16ThatFailsInUseGivesWayToFP32(t *testing.T) {
+	for _, fault := range []behaviour{{scale: float32(math.Inf(1))}, {err: errors.New("no kernel")}} {
+		rt, n, g := warmLandmarks(t, millis(4, 32), millis(2, 16), nil)
+		want := feedGrey(t, n)
 		feedGrey(t, n)
+		g.mu.Lock()
+		g.fp16 = fault
+		g.mu.Unlock()
+		if got := feedGrey(t, n); !slices.Equal(got, want) {
+			t.Errorf("got %v, not the CPU's result", got[:2])
+		}
+		rt.Rest("gpu:0", time.Time{})
+		if err := rt.Settle(); err != nil {
+			t.Fatal(err)
+		}
 		fp32, fp16 := g.loaded()
-		return fp32 == 3 && fp16 == 0
-	}, func() string { return fmt.Sprintf("%+v", rt.Placements()) })
-	if rows := rt.Placements(); placedOn(rt) != "gpu:0 fp32" || !strings.Contains(rows[2].Why, "cross-check") {
-		t.Errorf("%+v", rows)
+		if rows := rt.Placements(); fp32 != 3 || fp16 != 0 || placedOn(rt) != "gpu:0 fp32" || !strings.Contains(rows[2].Why, "cross-check") {
+			t.Errorf("%d networks in FP32 and %d in FP16: %+v", fp32, fp16, rows)
+		}
 	}
 }
 

@@ -46,7 +46,7 @@ func (r *Runtime) NewSession(name string, model []byte, input string, outputs []
 }
 
 // Warm initialises the session now, on the CPU and in each of its shapes on every GPU. A GPU that cannot load the
-// model is an error. One that loads it and then fails to run it is suspended, as at any later time.
+// model is an error. One that is out of memory, or fails to run the model, is suspended, as at any later time.
 func (s *Session) Warm() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -160,12 +160,12 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 		return s.runOnCPU(ctx, shape, data, use)
 	}
 	start := time.Now()
-	failed, err := l.run(ctx, shape, data, func(out []Output) error {
+	failed, err := l.run(ctx, shape, data, func(n *gpuNetwork, out []Output) error {
 		if s.rt.dryRun {
 			return s.runOnCPU(ctx, shape, data, use)
 		}
-		if l.needsCrossCheck(out) {
-			return s.crossCheck(ctx, l, shape, data, out, use)
+		if n.needsCrossCheck(out) {
+			return s.crossCheck(ctx, n, shape, data, out, use)
 		}
 		s.runs.Add(1)
 		s.nanos.Add(int64(time.Since(start)))
@@ -174,11 +174,12 @@ func (s *Session) Run(ctx context.Context, shape []int64, data []float32, use fu
 	if failed == nil {
 		return err
 	}
-	if errors.Is(failed, errNotLoaded) {
+	if errors.Is(failed, errNotLoaded) || errors.Is(failed, ErrMemoryLimit) { // The GPU itself works.
 		return s.runOnCPU(ctx, shape, data, use)
 	}
 	// Do not blame the GPU if the CPU fails too.
 	if err = s.runOnCPU(ctx, shape, data, use); err == nil || !errors.Is(err, ErrModel) && ctx.Err() == nil {
+		l.rejectFP16()
 		l.gpu.recordFailure(failed)
 	}
 	return err
