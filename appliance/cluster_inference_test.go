@@ -93,16 +93,16 @@ func TestInferenceNode(t *testing.T) {
 	// The inference node is now the oldest member, but the restored node takes the place of one that may vote.
 	c.Join(t, "c")
 	from := enabled(t, a, t.TempDir(), t.TempDir())
-	heir := c.Nodes[3]
-	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), heir.ID(t)) == nil })
+	successor := c.Nodes[3]
+	testwait.For(t, "a second voter", func() bool { return a.Appliance().Members().Raft.Promote(t.Context(), successor.ID(t)) == nil })
 	testwait.For(t, "the removal", func() bool { // an election may hide the success of an earlier attempt
-		return slices.Contains([]int{200, 404}, heir.Home.Admin.Do(t, "DELETE", "/v1/cluster/members/a", nil).Status)
+		return slices.Contains([]int{200, 404}, successor.Home.Admin.Do(t, "DELETE", "/v1/cluster/members/a", nil).Status)
 	})
-	removed := heir.Appliance().Applied()
-	testwait.For(t, "the backup", func() bool { return heir.Appliance().Backup().Index >= removed })
+	removed := successor.Appliance().Applied()
+	testwait.For(t, "the backup", func() bool { return successor.Appliance().Backup().Index >= removed })
 	_ = c.Ended(a) // it has exited, or is about to
 	r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: from, Data: t.TempDir() + "/data", Copy: true}, time.Now())
-	if err != nil || r.Node != heir.ID(t) || !slices.Equal(r.Former, []string{gpu.ID(t)}) {
+	if err != nil || r.Node != successor.ID(t) || !slices.Equal(r.Former, []string{gpu.ID(t)}) {
 		t.Errorf("%+v, %v", r, err)
 	}
 }

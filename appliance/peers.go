@@ -79,16 +79,18 @@ func (n *Node) openPeers() (err error) {
 
 func (n *Node) openReplica() {
 	n.replica = replica.New(replica.Config{Blobs: n.blobs, Peers: &peerClient{n, peer.Blob}, Log: n.Log, WalkReferenced: n.forEachBlob,
-		Keepers: n.keepers, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup})
+		CopyTargets: n.copyTargets, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup})
 }
 
-// keepers returns the nodes that must store new pictures and key-rings before they are committed.
-func (n *Node) keepers() (nodes []string, copies int) { return n.directory.Keepers(n.proposer.Node) }
+// copyTargets returns the nodes that must store new pictures and key-rings before they are committed.
+func (n *Node) copyTargets() (nodes []string, copies int) {
+	return n.directory.CopyTargets(n.proposer.Node)
+}
 
 // openMembers creates the components that communicate with other nodes. The Raft log must be open.
 func (n *Node) openMembers() {
 	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
-		Members: &peerClient{n, peer.RPC}, Keepers: n.keepers, Stop: n.fail, Log: n.Log})
+		Members: &peerClient{n, peer.RPC}, CopyTargets: n.copyTargets, Stop: n.fail, Log: n.Log})
 	n.members = membership.New(membership.Config{Proposer: n.proposer, Cluster: n.cluster, Release: n.Version, Address: n.Peer,
 		Name: n.Name, Raft: n.raft, State: n.state,
 		Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport, OnLost: n.reassignJobs,

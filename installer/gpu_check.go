@@ -135,11 +135,11 @@ func (s Server) checkGPUModule() Check {
 func (s Server) checkGPUFiles() Check {
 	const name = "GPU device files"
 	files := []string{"/dev/nvidiactl", "/dev/nvidia-uvm"}
-	cards, _ := filepath.Glob(s.path("/dev/nvidia[0-9]*")) // their numbers need not be those of nvidia-smi
-	for _, c := range cards {
+	gpus, _ := filepath.Glob(s.path("/dev/nvidia[0-9]*")) // their numbers need not be those of nvidia-smi
+	for _, c := range gpus {
 		files = append(files, "/dev/"+filepath.Base(c))
 	}
-	if len(cards) == 0 {
+	if len(gpus) == 0 {
 		files = append(files, "/dev/nvidia0")
 	}
 	var missing, closed []string

@@ -137,7 +137,8 @@ func TestChecksOfTheGPUs(t *testing.T) {
 			all := installer.CheckGPUs(installer.Server{Layout: installer.Layout{Root: root}, GPUs: []int{0}}, t.Context())
 			for name, want := range c.want {
 				verdict, words, _ := strings.Cut(want, " ")
-				if got := find(t, all, name); string(got.Verdict) != verdict || !strings.Contains(got.Found, words) || (verdict == "pass") != (got.Remedy == "") {
+				got := find(t, all, name)
+				if string(got.Verdict) != verdict || !strings.Contains(got.Found, words) || (verdict == "pass") != (got.Remedy == "") {
 					t.Errorf("%+v, want %s", got, want)
 				}
 			}

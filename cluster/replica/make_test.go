@@ -91,7 +91,7 @@ func buildWith(t testing.TB, n int, rate int64, change func(replica.Limits)) *cl
 				}
 				return nil
 			},
-			Keepers: func() ([]string, int) {
+			CopyTargets: func() ([]string, int) {
 				others := m.Others()
 				return others, min(len(others), 1+m.extraCopies)
 			},

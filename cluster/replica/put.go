@@ -12,7 +12,7 @@ import (
 	"gatehouse/store/disk/killpoint"
 )
 
-// Put is like blob.Store.Put, but also makes the blob durable on other nodes (Config.Keepers). It
+// Put is like blob.Store.Put, but also makes the blob durable on other nodes (Config.CopyTargets). It
 // returns ErrOneCopy if too few stored it in time (5 s, plus 1 s per 10 MiB). No blob is left here after any
 // error.
 func (r *Replica) Put(ctx context.Context, key blob.Key, h blob.Header, body io.Reader, limit int64) (blob.Ref, error) {
@@ -20,7 +20,7 @@ func (r *Replica) Put(ctx context.Context, key blob.Key, h blob.Header, body io.
 	if err != nil {
 		return blob.Ref{}, err
 	}
-	others, copies := r.config.Keepers()
+	others, copies := r.config.CopyTargets()
 	if copies == 0 {
 		return ref, nil
 	}

@@ -31,9 +31,9 @@ type Config struct {
 	// checks only the local disk. The state must be current: a lagging state references blobs that other
 	// nodes have deleted, which would count as lost. A node that is catching up must return an error instead.
 	WalkReferenced func(ctx context.Context, do func(name string) error) error
-	// Keepers returns the other nodes on which Put may store a blob, and how many of them must have it. If it is nil, any
+	// CopyTargets returns the other nodes on which Put may store a blob, and how many of them must have it. If it is nil, any
 	// one of Peers will do.
-	Keepers func() (nodes []string, copies int)
+	CopyTargets func() (nodes []string, copies int)
 	// Rate limits repairs, in bytes per second. The default is 32 MiB and the minimum 1 MiB.
 	Rate int64
 
@@ -128,8 +128,8 @@ func New(c Config) *Replica {
 	if c.Rate == 0 {
 		c.Rate = defaultRate
 	}
-	if c.Keepers == nil {
-		c.Keepers = func() ([]string, int) {
+	if c.CopyTargets == nil {
+		c.CopyTargets = func() ([]string, int) {
 			others := c.Peers.Others()
 			return others, min(1, len(others))
 		}

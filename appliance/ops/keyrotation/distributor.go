@@ -68,9 +68,9 @@ type Config struct {
 	State   *state.State
 	Raft    Raft
 	Members Members
-	// Keepers returns the other members whose copy of a new key-ring counts, and how many of them must have it. If it is
+	// CopyTargets returns the other members whose copy of a new key-ring counts, and how many of them must have it. If it is
 	// nil, any one of Members will do.
-	Keepers func() (nodes []string, copies int)
+	CopyTargets func() (nodes []string, copies int)
 	// Stop is called with a disk.ErrSync that no local caller would see. The process must then exit.
 	Stop func(error)
 	Log  *slog.Logger
@@ -311,9 +311,9 @@ func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, n
 		return err
 	}
 	others := c.Members.Others()
-	keepers, lacking := others, min(1, len(others))
-	if c.Keepers != nil {
-		keepers, lacking = c.Keepers()
+	targets, lacking := others, min(1, len(others))
+	if c.CopyTargets != nil {
+		targets, lacking = c.CopyTargets()
 	}
 	type result struct {
 		node string
@@ -341,7 +341,7 @@ func (c *Distributor) stageAndPropose(ctx context.Context, ring *command.Ring, n
 		case r := <-sent:
 			if r.err != nil {
 				failed = append(failed, r.err)
-			} else if slices.Contains(keepers, r.node) {
+			} else if slices.Contains(targets, r.node) {
 				lacking--
 			}
 		case <-late:

@@ -31,7 +31,7 @@ func TestAssignFollowsCapacity(t *testing.T) {
 }
 
 // No copy on an inference node counts, not even the one on the node that received the data.
-func TestKeepers(t *testing.T) {
+func TestCopyTargets(t *testing.T) {
 	a, b, c, gpu := Member{Node: "a"}, Member{Node: "b"}, Member{Node: "c"}, Member{Node: "gpu", NoVote: true}
 	for _, test := range []struct {
 		members []Member
@@ -47,7 +47,7 @@ func TestKeepers(t *testing.T) {
 	} {
 		d := &Directory{}
 		d.current.Store(&memberList{Members: test.members})
-		if got, copies := d.Keepers(test.node); !slices.Equal(got, test.want) || copies != test.copies {
+		if got, copies := d.CopyTargets(test.node); !slices.Equal(got, test.want) || copies != test.copies {
 			t.Errorf("%s among %v: %d of %v", test.node, test.members, copies, got)
 		}
 	}

@@ -320,9 +320,9 @@ func (d *Directory) Others(node string) (all []string) {
 	return all
 }
 
-// Keepers returns the other members on which node stores new data before it commits it, and how many of them must
+// CopyTargets returns the other members on which node stores new data before it commits it, and how many of them must
 // have it. Data needs two copies if the cluster has two such members, and a copy on an inference node does not count.
-func (d *Directory) Keepers(node string) (others []string, copies int) {
+func (d *Directory) CopyTargets(node string) (others []string, copies int) {
 	copies = 1
 	for _, m := range d.All() {
 		switch {

@@ -8,15 +8,15 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// stopOnceRemoved stops a node as soon as the heir knows of its removal, and checks that the heir can go on alone.
-func stopOnceRemoved(t *testing.T, old, heir *node) {
+// stopOnceRemoved stops a node as soon as the successor knows of its removal, and checks that the successor can go on alone.
+func stopOnceRemoved(t *testing.T, old, successor *node) {
 	t.Helper()
-	testwait.For(t, "the removal", func() bool { return len(heir.overview(t).Members) == 1 })
-	if slices.Contains(heir.voters(t), old.id) {
+	testwait.For(t, "the removal", func() bool { return len(successor.overview(t).Members) == 1 })
+	if slices.Contains(successor.voters(t), old.id) {
 		t.Fatal("the removed node still has a vote, which the other needs for a majority")
 	}
 	old.stop()
-	testwait.For(t, "the heir to lead alone", func() bool { return len(ids(t, heir, false)) == 1 && heir.raft.Read(t.Context()) == nil })
+	testwait.For(t, "the successor to lead alone", func() bool { return len(ids(t, successor, false)) == 1 && successor.raft.Read(t.Context()) == nil })
 }
 
 // A removed node exits at once. The other of two voters goes on, whichever of them leads or is asked.
@@ -31,11 +31,11 @@ func TestRemoveOneOfTwoVoters(t *testing.T) {
 			a, b := h.nodes[0], h.join(t, "b", "")
 			testwait.For(t, "two voters", func() bool { return h.lead(t).raft.Promote(t.Context(), b.id) == nil })
 			testwait.For(t, "both to know it", func() bool { return len(b.voters(t)) == 2 && a.IsUp(b.id) && b.IsUp(a.id) })
-			old, heir := h.nodes[c.removed], h.nodes[1-c.removed]
+			old, successor := h.nodes[c.removed], h.nodes[1-c.removed]
 			testwait.For(t, "the request to succeed", func() bool { // an election may get in the way
-				return h.nodes[c.asked].Remove(t.Context(), access.Caller{}, old.id) == nil || len(heir.overview(t).Members) == 1
+				return h.nodes[c.asked].Remove(t.Context(), access.Caller{}, old.id) == nil || len(successor.overview(t).Members) == 1
 			})
-			stopOnceRemoved(t, old, heir)
+			stopOnceRemoved(t, old, successor)
 		})
 	}
 }
@@ -43,7 +43,7 @@ func TestRemoveOneOfTwoVoters(t *testing.T) {
 func TestReplaceTheOnlyVoter(t *testing.T) {
 	t.Parallel()
 	h := founded(t)
-	heir := h.join(t, "b", "a")
-	testwait.For(t, "its vote", func() bool { return slices.Contains(heir.voters(t), heir.id) })
-	stopOnceRemoved(t, h.nodes[0], heir)
+	successor := h.join(t, "b", "a")
+	testwait.For(t, "its vote", func() bool { return slices.Contains(successor.voters(t), successor.id) })
+	stopOnceRemoved(t, h.nodes[0], successor)
 }

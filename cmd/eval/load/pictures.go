@@ -52,7 +52,8 @@ func (s *site) writePictures(ctx context.Context) (dir string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("%.0f verifications do not fit into the %.0f GB that are free in %s: %w", count, free/1e9, figure.BuildDir, err)
 	}
-	fmt.Fprintf(s.Out, "The two pictures have 12 megapixels each, JPEG quality %d, and %.1f MB together.\n\n", quality, float64(len(files[0])+len(files[1]))/1e6)
+	fmt.Fprintf(s.Out, "The two pictures have 12 megapixels each, JPEG quality %d, and %.1f MB together.\n\n",
+		quality, float64(len(files[0])+len(files[1]))/1e6)
 	dir = filepath.Join(s.dir, "pictures")
 	return dir, errors.Join(os.Mkdir(dir, 0o700),
 		os.WriteFile(filepath.Join(dir, "a-document.jpg"), files[0], 0o600), os.WriteFile(filepath.Join(dir, "a-selfie.jpg"), files[1], 0o600))

@@ -54,7 +54,7 @@ func (in *installFlags) takeGPUFlags(i *installer.Installation) (changes map[str
 }
 
 // changeSettings returns the settings of an existing configuration file with the changes applied, and has the
-// installation write them. The changes take the place of the file's values, so they can also mend it.
+// installation write them. The changes take the place of the file's values, so they can also correct it.
 func changeSettings(file string, changes map[string]string, i *installer.Installation) (*runFlags, error) {
 	there := newRunFlags()
 	there.file = file
