@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -83,6 +84,22 @@ func (f osFile) Size() (int64, error) {
 		return 0, fmt.Errorf("%s is not a file", f.Name())
 	}
 	return info.Size(), nil
+}
+
+// maxWrite is the most bytes written by one system call. Linux caches a larger write as one large folio, and each
+// later write and sync of a part of it visits all its blocks. With a megabyte of preallocated zeros in one folio,
+// a batch took about a quarter more CPU time on ext4.
+const maxWrite = 32 << 10
+
+// WriteAt writes b in pieces of at most maxWrite.
+func (f osFile) WriteAt(b []byte, at int64) (written int, err error) {
+	for piece := range slices.Chunk(b, maxWrite) {
+		n, err := f.File.WriteAt(piece, at+int64(written))
+		if written += n; err != nil {
+			return written, err
+		}
+	}
+	return written, nil
 }
 
 // Sync calls fdatasync, which writes the metadata needed to find the content but not the timestamps.
