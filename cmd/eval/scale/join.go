@@ -20,7 +20,7 @@ import (
 
 func (s *measurement) joinFigures() []figure.Figure {
 	return []figure.Figure{
-		s.within("catchup_share_of_disk", "ratio", 2, ">=", 0.5), s.within("catchup_p99_ratio", "ratio", 2, "<=", 2),
+		s.within("catchup_share_of_disk", "ratio", 2, ">=", 0.5), figure.Goal(s.sized("catchup_p99_ratio"), "ratio", 2, "<=", 2),
 		figure.Info(s.sized("catchup_p99_copy_ratio"), "ratio", 2),
 		figure.Info(s.sized("catchup_s"), "s", 1), figure.Info(s.sized("catchup_mb_per_s"), "MB/s", 0), figure.Info(s.sized("catchup_segments_s"), "s", 1),
 		figure.Info(s.sized("disk_write_mb_per_s"), "MB/s", 0), figure.Info(s.sized("disk_read_mb_per_s"), "MB/s", 0),
