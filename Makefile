@@ -196,6 +196,7 @@ bench: gatehouse
 	go run ./cmd/eval service
 	go run ./cmd/eval console
 	go run ./cmd/eval statistics
+	go run ./cmd/eval growth
 	go run ./cmd/eval keys
 	go run ./cmd/eval backup
 

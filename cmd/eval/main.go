@@ -30,6 +30,7 @@ import (
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/gallery"
 	"gatehouse/cmd/eval/gpu"
+	"gatehouse/cmd/eval/growth"
 	"gatehouse/cmd/eval/halfprecision"
 	"gatehouse/cmd/eval/load"
 	"gatehouse/cmd/eval/machine"
@@ -62,6 +63,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   scale      start a node with a million sessions, join another to it, restore it; 60 GB
   spike      send a node ten times its normal load; five minutes
   soak       keep a node at its rated load, and watch its memory; two hours
+  growth     compare time and memory at ten times the sessions, cases and list entries
   keys       replace the keys of 200,000 people
   backup     kill a node and restore it: what is lost (RPO), how long it takes (RTO)
   console    decide cases in a browser, by keys alone; a queue of 100,000
@@ -221,6 +223,9 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 			return load.Soak(ctx, r, f.load)
 		},
 		"statistics": func(ctx context.Context, r *figure.Report) error { return statistics.Run(ctx, r, f.scale.Sessions) },
+		"growth": func(ctx context.Context, r *figure.Report) error {
+			return growth.Run(ctx, r, growth.Sessions, growth.Entries)
+		},
 		"keys": func(ctx context.Context, r *figure.Report) error {
 			return rotation.Run(ctx, r, rotation.Options{People: f.rows})
 		},

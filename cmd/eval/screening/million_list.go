@@ -2,6 +2,7 @@ package screening
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -56,6 +57,18 @@ func (w *writer) writePEPs(paths [2]string, n int) (names int, listed string, er
 		}
 	}
 	return names, listed, nil
+}
+
+// InventPEPs returns a list of n invented persons as FollowTheMoney JSON.
+func InventPEPs(n int) ([]byte, error) {
+	w, err := newWriter(usualSeed)
+	var file bytes.Buffer
+	for i := 0; i < n && err == nil; i++ {
+		e := w.pep()
+		e.ID = fmt.Sprint("Q", 1000+i)
+		err = json.NewEncoder(&file).Encode(e)
+	}
+	return file.Bytes(), err
 }
 
 // pep invents an office holder with aliases, positions and, for a third of them, a note of their own.
