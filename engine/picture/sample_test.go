@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// A template must not depend on the processor that computed it.
+// A template must not depend on the CPU that computed it.
 func TestWarpIsIdenticalWithoutAVX2(t *testing.T) {
 	if !cpu.X86.HasAVX2 {
-		t.Skip("the processor has no AVX2")
+		t.Skip("the CPU has no AVX2")
 	}
 	defer func() { cpu.X86.HasAVX2 = true }()
 	r := rand.New(rand.NewPCG(1, 2))
