@@ -46,7 +46,9 @@ func TestResize(t *testing.T) {
 	var in *appliance.Node
 	host := &hostGPUs{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }),
-		appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Workers, c.Engine.Runtime.SkipPlacement, c.GPUs = 2, true, host }))
+		appliancetest.Config(func(c *appliance.Config) {
+			c.Engine.Runtime.Workers, c.Engine.Runtime.SkipPlacement, c.GPUs = 2, true, host
+		}))
 	resize := func(body string) *appliancetest.Response {
 		return n.Home.Admin.Do(t, "PUT", "/v1/cluster/members/"+n.ID(t)+"/capacity", appliancetest.JSON(body))
 	}

@@ -23,7 +23,7 @@ const (
 	maxFP16TimeShare = 0.9
 )
 
-// CPU is the processor's name as a device.
+// CPU is the name of the CPU as a device.
 const CPU = "cpu"
 
 // Precision is the floating-point format in which a model computes.

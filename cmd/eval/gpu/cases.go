@@ -20,9 +20,9 @@ type kind int
 
 const (
 	passport kind = iota
-	oneSidedCard
-	twoSidedCard
-	cardWithoutMRZ
+	oneSidedID
+	twoSidedID
+	idWithoutMRZ
 	kinds
 )
 
@@ -90,16 +90,16 @@ func (s *studio) drawSides(number int, random *rand.Rand) ([]*specimen.Specimen,
 	o := specimen.Options{Format: mrz.TD3, Seed: uint64(number), Portrait: s.portrait, Today: time.Now(), Font: s.font}
 	var sides []*specimen.Specimen
 	k := kind(number) % kinds
-	if k == twoSidedCard || k == cardWithoutMRZ {
+	if k == twoSidedID || k == idWithoutMRZ {
 		front, err := specimen.DrawCard(pick(random, specimen.Cards()), o)
-		if sides = append(sides, front); err != nil || k == cardWithoutMRZ {
+		if sides = append(sides, front); err != nil || k == idWithoutMRZ {
 			return sides, err
 		}
 	}
 	switch k {
-	case oneSidedCard:
+	case oneSidedID:
 		o.Format = pick(random, []mrz.Format{mrz.TD1, mrz.TD2})
-	case twoSidedCard:
+	case twoSidedID:
 		o.Format, o.Portrait = mrz.TD1, picture.New(s.portrait.Width, s.portrait.Height) // a back has no face
 	}
 	side, err := specimen.Draw(o)

@@ -21,8 +21,8 @@ import (
 
 const (
 	mebibyte = 1 << 20
-	// crowd is the concurrency from which each batch takes crowdLatency, so that the larger batches form.
-	crowd, crowdLatency = 8, 250 * time.Millisecond
+	// heavyLoad is the concurrency from which each batch takes heavyLoadLatency, so that the larger batches form.
+	heavyLoad, heavyLoadLatency = 8, 250 * time.Millisecond
 	// freeingTime bounds the wait for a failed device's memory, which is freed in the background.
 	freeingTime = time.Minute
 )
@@ -93,7 +93,7 @@ func (c *check) run(ctx context.Context, count int) (err error) {
 // the warm-up.
 func (c *check) measureLoad(ctx context.Context, count int, warm standin.Counts) error {
 	c.device.takeBatches()
-	waves := []int{1, 2, c.engine.Workers(), 3, 1, crowd, 5, 12}
+	waves := []int{1, 2, c.engine.Workers(), 3, 1, heavyLoad, 5, 12}
 	most := warm.Used
 	now := warm
 	for done, wave := 0, 0; done < count; wave++ {
@@ -130,8 +130,8 @@ func (c *check) measureLoad(ctx context.Context, count int, warm standin.Counts)
 // verifyAtOnce draws count cases, beginning with the number first, and then verifies them concurrently.
 func (c *check) verifyAtOnce(ctx context.Context, first, count int) error {
 	c.device.latency.Store(0)
-	if count >= crowd {
-		c.device.latency.Store(int64(crowdLatency))
+	if count >= heavyLoad {
+		c.device.latency.Store(int64(heavyLoadLatency))
 	}
 	errs := make([]error, count)
 	var drawn, verified sync.WaitGroup
