@@ -25,7 +25,7 @@ LONGEST     := ./cmd/gatehouse ./appliance
 # The upgrade tests build other releases, which takes minutes, and they rarely fail.
 # Only 'make chaos' runs them.
 RELEASES    := ^(TestMixedReleases|TestEverythingBesideTheRelease|TestUpgradeFromVersion1|TestUpgradeFromTheRelease|TestStagingIsCutOff|TestStuckCluster)$$
-SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/sandbox/*.[ch] engine/document/*.[ch]) \
+SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/sandbox/*.[ch] engine/document/*.[ch] engine/onnx/*.[ch]) \
                appliance/api/openapi.yaml appliance/api/api.html $(wildcard appliance/kyc/ruleset/*.json) appliance/api/released/openapi.json $(wildcard appliance/kyc/ruleset/customer/*.json) appliance/ops/auditlog/report/report.html ui/printable/style.css appliance/diagnostics/loadtest/page.html \
                $(wildcard engine/document/layout/builtin/*.yaml) engine/document/layout/countries.txt go.mod go.sum
 
