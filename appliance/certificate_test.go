@@ -48,3 +48,26 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 		t.Errorf("the platform's administrator does not see which backup to delete: %s", body)
 	}
 }
+
+// The disks and the backup that a trial restore leaves behind are production's, and must not be offered for wiping.
+func TestCertificateOfACopy(t *testing.T) {
+	n := backedUp(t, appliancetest.Port())
+	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
+	n.until(t)
+	n.Restart(t, func() {
+		err := errors.Join(os.RemoveAll(n.Data), os.Remove(n.Data+".seal"))
+		if err == nil {
+			_, err = offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, Copy: true}, time.Now())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	})
+	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
+	var k api.ErasureCertificate
+	body := office.Do(t, "GET", "/v1/subjects/"+subject+"/certificate", nil).Want(t, 200).Body
+	if err := json.Unmarshal(body, &k); err != nil || k.Copy == nil || k.RemovedNodes != nil || k.FormerBackups != nil || k.Nodes[0].Down != nil {
+		t.Errorf("%s, %v", body, err)
+	}
+}

@@ -58,6 +58,9 @@ func TestInferenceNode(t *testing.T) {
 	op.Filled(t) // a picture needs no copy on it
 	ended(t, op, waits)
 	roles("a voter true, gpu inference false")
+	if keys := home.Admin.Do(t, "GET", "/v1/keys", nil).Want(t, 200).Body; !strings.Contains(string(keys), `"pending_nodes":["gpu"]`) {
+		t.Errorf("the keys' status does not name the node that is down: %s", keys)
+	}
 	c.StartAgain(t, gpu)
 	gpu.Serving(t)
 	roles("a voter true, gpu inference true")

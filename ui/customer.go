@@ -130,7 +130,8 @@ type ErasureStatus struct {
 	Complete      bool
 	Keys, Backup  time.Time
 	Wiped, Nodes  int
-	FormerStorage int // disks and backups out of use that may hold a copy
+	FormerStorage int  // disks and backups out of use that may hold a copy
+	Copy          bool // the cluster came from a trial restore, so FormerStorage counts production's
 }
 
 // Erasure is the page that confirms the erasure of a customer.

@@ -2116,6 +2116,9 @@ type ErasureCertificate struct {
 	// Complete `true`: nothing is pending on a node or in a backup that is in use. It does not cover `removed_nodes` and `former_backups`
 	Complete bool `json:"complete"`
 
+	// Copy `true`: the cluster was restored with `--copy`, and the erasure does not reach production. `removed_nodes` and `former_backups` are then absent, because they would list production's disks and backups
+	Copy *bool `json:"copy,omitempty"`
+
 	// ErasedAt Records and pictures were deleted, and access was refused
 	ErasedAt time.Time `json:"erased_at"`
 
@@ -2140,9 +2143,12 @@ type ErasureCertificate struct {
 // ErasureNode defines model for ErasureNode.
 type ErasureNode struct {
 	// At Absent: still pending
-	At   *time.Time `json:"at,omitempty"`
-	Name *string    `json:"name,omitempty"`
-	Node string     `json:"node"`
+	At *time.Time `json:"at,omitempty"`
+
+	// Down `true`: the member is pending and does not respond
+	Down *bool   `json:"down,omitempty"`
+	Name *string `json:"name,omitempty"`
+	Node string  `json:"node"`
 
 	// Replaced `true`: a restore replaced this disk, and the node's id went to the new one
 	Replaced *bool `json:"replaced,omitempty"`
@@ -2491,6 +2497,9 @@ type Keys struct {
 
 	// PausedUntil End of the planned pause that `step` explains
 	PausedUntil *time.Time `json:"paused_until,omitempty"`
+
+	// PendingNodes Names of the members that may still hold replaced keys, because they are down, sealed or behind. `old` does not count these copies: a rotation is complete only once this is absent too
+	PendingNodes *[]string `json:"pending_nodes,omitempty"`
 
 	// Step What the leader is doing to replace keys, or why it waits; for people. Absent: nothing, or not known
 	Step *string `json:"step,omitempty"`

@@ -5708,6 +5708,7 @@ components:
         levels: {type: array, items: {$ref: "#/components/schemas/KeyLevel"}}
         step: {type: string, description: "What the leader is doing to replace keys, or why it waits; for people. Absent: nothing, or not known"}
         paused_until: {type: string, format: date-time, description: "End of the planned pause that `step` explains"}
+        pending_nodes: {type: array, items: {type: string}, description: "Names of the members that may still hold replaced keys, because they are down, sealed or behind. `old` does not count these copies: a rotation is complete only once this is absent too"}
     KeyLevelName:
       type: string
       enum: [ring, tenants, people, log, authority]
@@ -5927,6 +5928,7 @@ components:
         nodes: {type: array, items: {$ref: "#/components/schemas/ErasureNode"}, description: The members of the cluster}
         removed_nodes: {type: array, items: {$ref: "#/components/schemas/ErasureNode"}, description: "Disks that went out of use, at this time, while they may have had the person's keys: they must be wiped"}
         former_backups: {type: array, items: {$ref: "#/components/schemas/ErasureBackup"}, description: "Backups that are no longer written and may contain a copy of the keys, which never expires: they must be deleted"}
+        copy: {type: boolean, description: "`true`: the cluster was restored with `--copy`, and the erasure does not reach production. `removed_nodes` and `former_backups` are then absent, because they would list production's disks and backups"}
         note: {type: string, description: "Signed text (docs/spec/audit-bundle.md)"}
     ErasureNode:
       type: object
@@ -5936,6 +5938,7 @@ components:
         name: {type: string}
         at: {type: string, format: date-time, description: "Absent: still pending"}
         replaced: {type: boolean, description: "`true`: a restore replaced this disk, and the node's id went to the new one"}
+        down: {type: boolean, description: "`true`: the member is pending and does not respond"}
     ErasureBackup:
       type: object
       required: [since]

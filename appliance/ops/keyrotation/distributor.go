@@ -43,10 +43,15 @@ const (
 	stragglerWait = 2 * time.Second
 	// syncInterval is how often a node retries fetching a missing key-ring.
 	syncInterval = time.Second
+	// syncPatience is how long a key-ring may be missing before that is an error. A node that returns replays the
+	// log, and on the way asks for key-rings that every member has replaced since.
+	syncPatience = 15 * time.Second
 
 	ringPath   = "/keyring/"
 	changePath = "/keyring-change"
 )
+
+var errNotFetched = errors.New("no member has the key-ring")
 
 // Members sends requests to the other members of the cluster.
 type Members interface {
@@ -118,8 +123,16 @@ func (c *Distributor) committedRing() (ring *command.Ring, err error) {
 func (c *Distributor) Run(ctx context.Context) {
 	tick := time.NewTicker(syncInterval)
 	defer tick.Stop()
+	var missingSince time.Time
 	for {
-		if err := c.stopOnSyncError(c.Sync(ctx)); err != nil && ctx.Err() == nil {
+		switch err := c.stopOnSyncError(c.Sync(ctx)); {
+		case err == nil || ctx.Err() != nil:
+			missingSince = time.Time{}
+		case errors.Is(err, errNotFetched) && missingSince.IsZero():
+			missingSince = c.Now()
+			c.Log.Info("this node is waiting for the current key-ring")
+		case errors.Is(err, errNotFetched) && c.Now().Sub(missingSince) < syncPatience:
+		default:
 			c.Log.Error("the current key-ring is missing on this node: personal data is unavailable", "error", err)
 		}
 		select {
@@ -173,7 +186,7 @@ func (c *Distributor) fetchRing(ctx context.Context, sum [32]byte) ([]byte, erro
 		}
 		tried = append(tried, fmt.Errorf("node %s: %w", node, err))
 	}
-	return nil, fmt.Errorf("no member has the key-ring %x: %w", sum[:4], errors.Join(tried...))
+	return nil, fmt.Errorf("%w %x: %w", errNotFetched, sum[:4], errors.Join(tried...))
 }
 
 // callMember sends a request to a member. A problem in the response is returned as the error.
@@ -373,8 +386,11 @@ func (c *Distributor) Handle(mux *http.ServeMux) {
 			err = problem.New(problem.NotFound, "this node has a different key-ring")
 		}
 		var file []byte
-		if err == nil {
+		if err == nil && r.Method != http.MethodHead {
 			file, err = c.Keys.RingFile()
+		}
+		if c.Keys.Sealed() {
+			w.Header().Set(sealedHeader, "true")
 		}
 		writeResponse(w, file, err)
 	})

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -98,7 +99,7 @@ func (v *requestContext) addCertificate(p *ui.Customer) error {
 		return err
 	}
 	p.Certificate = &ui.ErasureStatus{Complete: c.Complete(), Keys: c.Keys, Backup: c.Backup, Nodes: len(c.Nodes),
-		FormerStorage: len(c.Removed) + len(c.FormerBackups)}
+		FormerStorage: len(c.Removed) + len(c.FormerBackups), Copy: archiver.IsCopy(v.State)}
 	for _, n := range c.Nodes {
 		if !n.At.IsZero() {
 			p.Certificate.Wiped++

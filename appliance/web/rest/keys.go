@@ -34,8 +34,18 @@ func (s *Server) writeKeys(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
+	pending, err := s.Keys.PendingNodes(r.Context())
+	if err != nil {
+		return err
+	}
+	for i, node := range pending {
+		pending[i] = s.Members.Directory.Name(node)
+	}
 	progress := s.Keys.Progress(r.Context())
 	out := api.Keys{Levels: []api.KeyLevel{}, Step: ptrOrNil(progress.Step), PausedUntil: ptrOrNil(progress.PausedUntil.UTC())}
+	if len(pending) > 0 {
+		out.PendingNodes = &pending
+	}
 	for _, l := range levels {
 		out.Levels = append(out.Levels, api.KeyLevel{Name: api.KeyLevelName(l.Name), Keys: l.Keys, Old: l.Old, Since: ptrOrNil(l.Since)})
 	}

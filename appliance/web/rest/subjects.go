@@ -7,6 +7,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/subject"
+	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/audit"
 )
 
@@ -60,6 +61,13 @@ func (s *Server) GetErasureCertificate(w http.ResponseWriter, r *http.Request, i
 		out := api.ErasureCertificate{Subject: k.Subject, IssuedAt: k.Issued, ErasedAt: k.Erased, KeysDestroyedAt: ptrOrNil(k.Keys),
 			BackupUntil: ptrOrNil(k.Backup),
 			Complete:    k.Complete(), Nodes: erasureNodes(k, k.Nodes), Note: k.Note}
+		for i, n := range k.Nodes {
+			out.Nodes[i].Down = ptrOrNil(n.At.IsZero() && !s.Members.IsUp(n.Node))
+		}
+		if archiver.IsCopy(s.Backup.State) { // what a copy knows as former disks and backups is in use in production
+			out.Copy = ptrOrNil(true)
+			return writeJSON(w, http.StatusOK, out)
+		}
 		if len(k.Removed) > 0 {
 			removed := erasureNodes(k, k.Removed)
 			for i, d := range k.FormerDisks {

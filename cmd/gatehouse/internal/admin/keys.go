@@ -19,7 +19,8 @@ func KeysCommands() []cli.Command {
 			Manual: `
 For each level of keys, prints the creation time of the oldest key and the number of
 keys that still need to be replaced. During a rotation, it also prints the current step,
-or the reason for a pause and when the pause ends.
+or the reason for a pause and when the pause ends. It names the nodes that may still
+hold old keys because they are down, sealed or behind.
 
 Every key is replaced automatically when it is a year old. Requires the role
 platform_admin, or the role monitor in the platform tenant (the tenant that runs the
@@ -47,7 +48,8 @@ survives the failure of a node. A tenant's old key is destroyed after a day.
 A rotation takes at least 15 minutes. Before it destroys old keys, it pauses for five
 minutes so that requests in progress can finish. There are three such pauses: two for
 the key-ring, then one for the persons' keys. A pause restarts if the leader changes.
---wait prints each step and pause.
+--wait prints each step and pause. It also waits for nodes that are down or sealed,
+because they keep the old keys until they are back and unsealed.
 
 Rotate the keys if a server or a copy of its data may have been compromised. Also add
 new passphrases or shares and remove the old ones, because the old ones can still
@@ -78,7 +80,7 @@ func rotateKeys(c *cli.Call, ctx context.Context, wait bool) error {
 		return err
 	}
 	k, err := node.RotateKeys(ctx)
-	for said := ""; err == nil && wait && countOldKeys(k) > 0; {
+	for said := ""; err == nil && wait && (countOldKeys(k) > 0 || k.PendingNodes != nil); {
 		if now := describeProgress(k); now != said {
 			said = now
 			fmt.Fprintln(c.Err, now)
@@ -140,6 +142,10 @@ func describeProgress(k *api.Keys) string {
 		parts = append(parts, fmt.Sprintf("paused until %s: %s", cli.FormatTime(*k.PausedUntil), *k.Step))
 	} else if k.Step != nil {
 		parts = append(parts, *k.Step)
+	}
+	if k.PendingNodes != nil {
+		parts = append(parts, "old keys may remain on "+strings.Join(*k.PendingNodes, ", ")+
+			" (down, sealed or behind): start and unseal each node, or remove it and wipe its disk")
 	}
 	return cli.OneLine(strings.Join(parts, "; "))
 }

@@ -76,7 +76,8 @@ func checkCertificate(c *cli.Call, file string, files *auditorFiles) error {
 			done = "not complete yet: 'pending' says where, 'backup' until when"
 		}
 		if len(k.Removed)+len(k.FormerBackups) > 0 {
-			done += ".\nIt does not cover former disks ('removed') and former backups ('former-backup'): the operator must destroy these"
+			done += ".\nIt does not cover former disks ('removed') and former backups ('former-backup'): the operator must destroy these" +
+				",\nunless a copy from a trial restore issued the certificate. They are then production's, and still in use"
 		}
 		return fmt.Sprintf("The certificate is valid, and the erasure is %s\n\n%s", done, cli.Indent(s.Text))
 	})

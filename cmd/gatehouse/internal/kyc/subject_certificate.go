@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,7 +21,8 @@ Prints the progress of a person's erasure. It shows when the data was deleted, w
 keys that could decrypt old copies were destroyed, and which nodes have not finished
 yet. An erasure takes up to a day. A node that is down finishes when it is back. The
 output also lists former disks and backups that may still hold the keys. You must wipe
-or delete these yourself.
+or delete these yourself. On a copy from a trial restore it lists none, because they
+belong to production.
 
 --out writes the certificate as a text that is signed with the keys of your audit log.
 Anyone with the log's policy can check it with 'audit certificate'.
@@ -50,6 +52,10 @@ Example:
 func describeCertificate(k *api.ErasureCertificate) string {
 	var w strings.Builder
 	fmt.Fprintf(&w, "Subject %s: erased %s\n", cli.OneLine(k.Subject), cli.FormatTime(k.ErasedAt))
+	if cli.ValueOr(k.Copy, false) {
+		w.WriteString("This cluster is a copy from a trial restore: the erasure does not reach production.\n" +
+			"The signed text lists production's disks and backups as former ones. Do not wipe or delete them.\n")
+	}
 	if k.KeysDestroyedAt == nil {
 		cli.WriteField(&w, "pending", "the keys that could open an old copy are destroyed by "+cli.FormatTime(k.ErasedAt.Add(24*time.Hour)))
 	} else {
@@ -59,7 +65,7 @@ func describeCertificate(k *api.ErasureCertificate) string {
 		if n.At != nil {
 			cli.WriteField(&w, "node", erasureNodeName(n)+": nothing is left since "+cli.FormatTime(*n.At))
 		} else {
-			cli.WriteField(&w, "pending", "node "+erasureNodeName(n)+" has not removed everything yet")
+			cli.WriteField(&w, "pending", "node "+erasureNodeName(n)+" "+describePendingNode(k, n))
 		}
 	}
 	if k.RemovedNodes != nil {
@@ -84,6 +90,20 @@ func describeCertificate(k *api.ErasureCertificate) string {
 		}
 	}
 	return w.String()
+}
+
+// describePendingNode says what keeps a node from finishing, so that a healthy node is not taken for the cause.
+func describePendingNode(k *api.ErasureCertificate, n api.ErasureNode) string {
+	isDown := func(n api.ErasureNode) bool { return cli.ValueOr(n.Down, false) }
+	switch {
+	case isDown(n):
+		return "is down and may still have the data: start it, or remove it and wipe its disk"
+	case k.KeysDestroyedAt == nil:
+		return "finishes after the keys are destroyed"
+	case slices.ContainsFunc(k.Nodes, isDown):
+		return "has not removed everything yet: it keeps its log for up to an hour, for the nodes that are down"
+	}
+	return "has not removed everything yet"
 }
 
 func erasureNodeName(n api.ErasureNode) string {
