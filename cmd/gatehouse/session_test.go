@@ -87,7 +87,7 @@ func TestSessionCommands(t *testing.T) {
 		{"client list", "GET /v1/clients", "", []string{"cli_1", "operator"}},
 		{"client revoke cli_1", "DELETE /v1/clients/cli_1", "", []string{"cli_1"}},
 		{"tenant list", "GET /v1/tenants", "", []string{"ten_1", "First Bank"}},
-		{"status", "GET /v1/status", "", []string{"nod_1: leader", "2 workers", "1.00 GiB", logOrigin}},
+		{"status", "GET /v1/status", "", []string{"nod_1: leader", "at most 2 at a time", "1.00 GiB", logOrigin}},
 		{"seal", "POST /v1/seal/close", "", []string{"Sealed", "1 of 2 given", "key file"}},
 		{"seal status", "GET /v1/seal", "", []string{"Open", "slot1"}},
 		{"seal remove slot1", "DELETE /v1/seal/slots/slot1", "", []string{"Open"}},

@@ -152,6 +152,13 @@ func (s *Server) GetStatus(w http.ResponseWriter, r *http.Request) {
 		if err := s.addRescreeningNotes(&out, ""); err != nil {
 			return err
 		}
+		if s.Members.Directory.IsInferenceNode(out.Node) { // its Raft role is follower, like a voter's
+			notes := []string{"this is an inference node: it takes verifications, and never votes or leads"}
+			if out.Notes != nil {
+				notes = append(notes, *out.Notes...)
+			}
+			out.Notes = &notes
+		}
 		for _, f := range s.Sources.Forward.Status() {
 			out.Forwarding = append(out.Forwarding,
 				api.Forwarding{Sink: f.Name, LagEvents: f.Lag, LagSeconds: f.LagSeconds, Alarm: f.Alarm, Error: ptrOrNil(f.LastError)})

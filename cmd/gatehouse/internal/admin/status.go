@@ -22,6 +22,9 @@ queued work, its disk space, and its alarms. It warns if the node accepts specim
 uses the starter model pack. A note recommends a better model pack if there is one.
 It also says if the customers of your tenant are not screened.
 
+A node runs one job more at a time than it has workers; in JSON, that limit is
+jobs.workers. 'gatehouse cluster status' shows the workers themselves.
+
 Exits with 5 if the node is sealed or cannot be reached. 'gatehouse seal status'
 also works on a sealed node.
 
@@ -56,8 +59,8 @@ func describeStatus(s *api.Status) string {
 	if s.Jobs.ReservedPercent != nil {
 		reserved = fmt.Sprintf(", %d %% reserved", *s.Jobs.ReservedPercent)
 	}
-	cli.WriteField(&w, "jobs", fmt.Sprintf("%d waiting, %d running, %s%s, %.0f ms each", s.Jobs.Waiting, s.Jobs.Running,
-		cli.Plural(s.Jobs.Workers, "worker"), reserved, s.Jobs.ServiceMs))
+	cli.WriteField(&w, "jobs", fmt.Sprintf("%d waiting, %d running, at most %d at a time%s, %.0f ms each", s.Jobs.Waiting, s.Jobs.Running,
+		s.Jobs.Workers, reserved, s.Jobs.ServiceMs))
 	cli.WriteField(&w, "disk", fmt.Sprintf("%s of %s free, state %s", cli.GiB(s.Disk.FreeBytes), cli.GiB(s.Disk.TotalBytes), cli.GiB(s.Disk.StateBytes)))
 	if s.Devices != nil {
 		for _, d := range *s.Devices {
