@@ -72,6 +72,8 @@ type Config struct {
 	Engine engine.Config
 	// GPUs is nil if the process lacks the CUDA libraries, so that no GPU can be added.
 	GPUs GPUs
+	// CUDAError says why GPUs is nil although a CUDA pack is configured.
+	CUDAError error
 	// Builtin holds the program's model packs, newest first.
 	Builtin []*pack.Pack
 	// Memory returns the bytes that are available for another model pack. The default asks the host.

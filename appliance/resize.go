@@ -15,8 +15,8 @@ import (
 	"gatehouse/store/audit"
 )
 
-// maxWorkers is above the number of hardware threads of any two-socket server.
-const maxWorkers = 1024
+// MaxWorkers is above the number of hardware threads of any two-socket server.
+const MaxWorkers = 1024
 
 // GPUs gives a running node access to the host's GPUs.
 type GPUs interface {
@@ -41,8 +41,8 @@ func (n *Node) changeCapacity(ctx context.Context, c access.Caller, change membe
 	if !n.open.Load() {
 		return nil, problem.New(problem.Unavailable, "the node is still starting")
 	}
-	if change.Workers < 0 || change.Workers > maxWorkers {
-		return nil, problem.New(problem.BadValue, "a node can have 1 to %d workers", maxWorkers).WithField("workers")
+	if change.Workers < 0 || change.Workers > MaxWorkers {
+		return nil, problem.New(problem.BadValue, "a node can have 1 to %d workers", MaxWorkers).WithField("workers")
 	}
 	if err := cmp.Or(n.raft.Read(ctx), n.members.CheckResizable()); err != nil {
 		return nil, err
@@ -102,6 +102,8 @@ func (n *Node) setDevices(names []string) error {
 		case name == "cpu":
 		case !isGPU:
 			return problem.New(problem.BadValue, "unknown device %.16q: use cpu, or cuda:0 for the first GPU", name).WithField("devices")
+		case n.CUDAError != nil:
+			return problem.New(problem.ClusterState, "the node cannot add a GPU until it restarts with a usable CUDA pack: %v", n.CUDAError)
 		case n.GPUs == nil:
 			return problem.New(problem.ClusterState, "the node cannot add a GPU, because it was started without the CUDA pack: restart it with --runtime")
 		default:

@@ -182,3 +182,17 @@ func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
 	file := saveFile(t, "gatehouse.yaml", []byte(text))
 	gatehouse(t, "config", "check", file, "--json").fails(t, 2, file, ":5:6: key", "permission denied")
 }
+
+func TestMistakesInWorkersAndDevices(t *testing.T) {
+	common := "data: " + t.TempDir() + "/data\nlisten: 127.0.0.1:0\n"
+	says := func(code int, want, settings string, args ...string) {
+		t.Helper()
+		o := gatehouse(t, append(args, saveFile(t, "gatehouse.yaml", []byte(common+settings)))...)
+		if o.code != code || !strings.Contains(o.stdout+o.stderr, want) {
+			t.Errorf("%s does not say %q: %+v", args, want, o)
+		}
+	}
+	says(2, ":3:10: workers must be 1 to 1024", "workers: 1025\n", "config", "check")
+	says(1, "runtime is not set", "device: cuda:0\n", "doctor", "--config")
+	says(2, "this is not a CUDA pack", "device: cuda:0\nruntime: "+saveFile(t, "other.pack", []byte("text"))+"\n", "config", "check")
+}

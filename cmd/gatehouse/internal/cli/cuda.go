@@ -128,9 +128,20 @@ func withMissingCUDA(pack, dir string, use func(*bundle.Bundle, []bundle.File) e
 	}
 	b, err := bundle.OpenWithManifest(f, st.Size(), known)
 	if err != nil {
-		return err
+		return ExplainCUDAPackError(err)
 	}
 	return use(b, missing)
+}
+
+// ExplainCUDAPackError rewords an error from opening a bundle, which speaks of releases, for a CUDA pack.
+func ExplainCUDAPackError(err error) error {
+	switch {
+	case errors.Is(err, bundle.ErrFormat):
+		return errors.New("this is not a CUDA pack: name the release's gatehouse-cuda.pack")
+	case errors.Is(err, bundle.ErrOther):
+		return errors.New("this is not the CUDA pack of this release: name the gatehouse-cuda.pack that was published with it")
+	}
+	return err
 }
 
 // CheckCUDA reads what unpackCUDA would take from the pack, and writes nothing.

@@ -38,15 +38,10 @@ func checkCUDAPack(file, sum string) error {
 		defer f.Close()
 		_, err = bundle.OpenWithManifestSum(f, st.Size(), sum)
 	}
-	switch {
-	case err == nil:
-		return nil
-	case errors.Is(err, bundle.ErrFormat):
-		err = errors.New("this is not a CUDA pack: name the release's gatehouse-cuda.pack")
-	case errors.Is(err, bundle.ErrOther):
-		err = errors.New("this is not the CUDA pack of this release: name the gatehouse-cuda.pack that was published with it")
+	if err != nil {
+		return &cli.InputError{File: file, Err: cli.UnwrapPathError(cli.ExplainCUDAPackError(err))}
 	}
-	return &cli.InputError{File: file, Err: cli.UnwrapPathError(err)}
+	return nil
 }
 
 // checkRuntime checks the CUDA pack of a node that uses a GPU.

@@ -67,6 +67,10 @@ Examples:
 				}
 				all := append(s.Check(ctx), checkModels(r.call))
 				all = append(all, r.checkRuntime()...)
+				if *device == "" && len(s.GPUs) > 0 && r.call.CUDA.Pack == "" { // --device alone asks only about the GPU
+					all = append(all, installer.Check{Name: "CUDA pack", Verdict: installer.Fail, Found: "device is " + r.call.Device + ", but runtime is not set",
+						Remedy: "run 'gatehouse install --runtime FILE' with the CUDA pack of this release, or set runtime to its path"})
+				}
 				if s.IsRunning() || c.Node.Server != "" {
 					all = append(all, r.checkNode(ctx, c)...)
 				}
@@ -97,7 +101,7 @@ func checkModels(c *cli.Call) installer.Check {
 // those of a new installation.
 func loadServiceSettings(file string) (*runFlags, error) {
 	r := newRunFlags()
-	r.file = file
+	r.file, r.packOptional = file, true
 	if file == "" {
 		if _, err := os.Stat(installer.ConfigFile); errors.Is(err, fs.ErrNotExist) {
 			return r, r.applyServiceDefaults(installer.Layout{})

@@ -7,27 +7,29 @@ import (
 	"log/slog"
 	"os"
 	"runtime"
-	"slices"
 	"strings"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/ops/membership"
-	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
 // reloader applies changes of the workers and devices in a configuration file to a running node. It applies only what
 // has changed in the file, so that the SIGHUP of a log rotation does not undo a 'cluster resize'.
 type reloader struct {
 	file    string
-	given   map[string]bool // flags of the command line, which override the file
-	workers int             // as last applied
+	given   map[string][]string // flags of the command line, which override the file
+	workers int                 // as last applied
 	device  string
 }
 
 // newReloader must be called before the file's settings are added to flags.
 func newReloader(file string, flags *flag.FlagSet) *reloader {
-	r := &reloader{file: file, given: map[string]bool{}}
-	flags.Visit(func(f *flag.Flag) { r.given[f.Name] = true })
+	r := &reloader{file: file, given: map[string][]string{}}
+	flags.Visit(func(f *flag.Flag) {
+		if r.given[f.Name] = flagValues(f); r.given[f.Name] == nil {
+			r.given[f.Name] = []string{""}
+		}
+	})
 	return r
 }
 
@@ -56,22 +58,29 @@ func (r *reloader) run(ctx context.Context, signals <-chan os.Signal, n *applian
 	}
 }
 
-// readChange returns the settings that differ from those last applied.
+// readChange returns the settings that differ from those last applied. It refuses a file in which 'config check'
+// would find a mistake without looking at the server.
 func (r *reloader) readChange() (change membership.Capacity, err error) {
 	if r.file == "" {
 		return change, nil
 	}
-	now := &cli.Call{}
-	flags := (&cli.Command{Name: "run"}).FlagSet(now)
-	(&runFlags{call: now}).define(flags)
-	if _, bad := readSettings(r.file, flags); slices.ContainsFunc(bad.mistakes, func(m mistake) bool { return !m.suspect }) {
-		return change, bad.sortedOrNil()
+	now := newRunFlags()
+	for name, values := range r.given {
+		for _, v := range values {
+			if err := now.flags.Set(name, v); err != nil {
+				return change, err
+			}
+		}
 	}
-	if workers := cmp.Or(now.Workers, runtime.NumCPU()); workers != r.workers && !r.given["workers"] {
+	now.file, now.strict = r.file, true
+	if _, err := now.loadSettings(); err != nil {
+		return change, err
+	}
+	if workers := cmp.Or(now.call.Workers, runtime.NumCPU()); workers != r.workers {
 		change.Workers = workers
 	}
-	if now.Device != r.device && !r.given["device"] {
-		change.Devices = strings.Split(now.Device, ",")
+	if now.call.Device != r.device {
+		change.Devices = strings.Split(now.call.Device, ",")
 	}
 	return change, nil
 }

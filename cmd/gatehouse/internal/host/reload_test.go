@@ -1,7 +1,6 @@
 package host
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,15 +13,18 @@ func TestReloadReadsOnlyChanges(t *testing.T) {
 		text, want string
 		flags      []string
 	}{
-		{"workers: 300\nqueue: 5\n", "{0 []}", nil},
-		{"workers: 4\n", "{4 []}", nil},
-		{"workers: 300\ndevice: cpu,cuda:0\n", "{0 [cpu cuda:0]}", nil},
-		{"workers: 4\ndevice: cuda:0\n", "{0 [cuda:0]}", []string{"--workers=300"}},
-		{"workers: 4\nworker: 5\n", "error", nil},
-		{"workers: many\n", "error", nil},
+		{"data: /d\nworkers: 300\nqueue: 5\n", "{0 []}", nil},
+		{"data: /d\nworkers: 4\n", "{4 []}", nil},
+		{"workers: 4\n", "{4 []}", []string{"--data=/d", "--name=a.example", "--name=b.example", "--json", "--accept-specimens"}},
+		{"data: /d\nworkers: 300\ndevice: cpu,cuda:0\nruntime: /p\n", "{0 [cpu cuda:0]}", nil},
+		{"data: /d\nworkers: 4\ndevice: cuda:0\n", "{0 [cuda:0]}", []string{"--workers=300", "--runtime=p"}},
+		{"data: /d\nworkers: 4\nworker: 5\n", "error", nil},
+		{"data: /d\nworkers: many\n", "error", nil},
+		{"data: /d\nworkers: 010\n", "error", nil},
+		{"data: /d\nworkers: 1025\n", "error", nil},
+		{"", "error", nil},
 	} {
-		flags := flag.NewFlagSet("run", flag.ContinueOnError)
-		flags.Int("workers", 0, "")
+		flags := newRunFlags().flags
 		if err := flags.Parse(test.flags); err != nil {
 			t.Fatal(err)
 		}
@@ -39,5 +41,16 @@ func TestReloadReadsOnlyChanges(t *testing.T) {
 		if got != test.want {
 			t.Errorf("%q: %s, %v", test.text, got, err)
 		}
+	}
+}
+
+func TestTooManyWorkersDoNotPreventAStart(t *testing.T) {
+	r := newRunFlags()
+	r.file = filepath.Join(t.TempDir(), "gatehouse.yaml")
+	if err := os.WriteFile(r.file, []byte("data: /d\nworkers: 1025\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.loadSettings(); err != nil {
+		t.Error(err)
 	}
 }

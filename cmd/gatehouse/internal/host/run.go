@@ -228,6 +228,7 @@ type runFlags struct {
 	days          int // how long an applicant's face is kept
 	level, format string
 	strict        bool     // refuse suspect values even if the node has run before
+	packOptional  bool     // accept a GPU without a CUDA pack, which the caller reports itself
 	tolerated     []string // suspect values that loadSettings accepted
 }
 
@@ -311,7 +312,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	hasCUDA := c.CUDA.Pack != ""
 	if hasCUDA && len(r.config.Engine.Runtime.Devices) == 0 {
 		if err := c.PrepareForGPUs(&r.config.Engine); err != nil { // the CPU does not need the pack
-			hasCUDA = false
+			hasCUDA, r.config.CUDAError = false, err
 			log.Error("no GPU can be added until the node restarts with a usable CUDA pack", "error", err)
 		}
 	}

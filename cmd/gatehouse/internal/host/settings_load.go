@@ -11,6 +11,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"gatehouse/appliance"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -110,9 +111,11 @@ func (r *runFlags) check() (all []invalidSetting) {
 		fmt.Sprintf("--peer %q must be a HOST:PORT that the other servers can reach", c.Peer))
 	refuse(c.PeerListen != "" && !isAddress(c.PeerListen), "peer-listen", fmt.Sprintf("--peer-listen %q is not an address such as 0.0.0.0:8444", c.PeerListen))
 	refuse(r.call.Workers < 0, "workers", "--workers must be at least 1")
+	// Earlier releases had no limit, so a node with more workers must still start.
+	refuse(r.strict && r.call.Workers > appliance.MaxWorkers, "workers", fmt.Sprintf("--workers must be 1 to %d", appliance.MaxWorkers))
 	if devices, _, err := cli.ParseDevices(r.call.Device); err != nil {
 		refuse(true, "device", strings.TrimPrefix(err.Error(), cli.ErrUsage.Error()+": "))
-	} else {
+	} else if !r.packOptional {
 		refuse(len(devices) > 0 && r.call.CUDA.Pack == "", "runtime", "--device "+r.call.Device+" needs --runtime, the CUDA pack of this release")
 	}
 	return all
