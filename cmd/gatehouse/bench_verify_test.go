@@ -3,6 +3,7 @@ package main_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -33,10 +34,16 @@ func TestBenchVerifyRefuses(t *testing.T) {
 	gatehouse(t, "bench", "verify", "--json", "--device", "cuda:0").fails(t, 2, "", "--runtime")
 	dir := t.TempDir()
 	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).fails(t, 3, dir, "no pictures")
-	for _, name := range []string{"a-document.jpg", "a-selfie.jpg"} {
+	for _, name := range []string{"a-Document.jpg", "a-SELFIE.jpg", "zed-selfie.jpg"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte("not a picture"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	gatehouse(t, "bench", "verify", "--json", "--pictures", dir).fails(t, 3, filepath.Join(dir, "a-*"))
+	o := gatehouse(t, "bench", "verify", "--pictures", dir)
+	if o.code != 3 || !strings.Contains(o.stderr, filepath.Join(dir, "a-*")) || !strings.Contains(o.stderr, "not used: zed-selfie.jpg;") {
+		t.Errorf("%+v", o)
+	}
+	for name, want := range map[string]string{"none": "no such file", "zed-selfie.jpg": "not a directory"} {
+		gatehouse(t, "bench", "verify", "--json", "--pictures", filepath.Join(dir, name)).fails(t, 3, filepath.Join(dir, name), want)
+	}
 }

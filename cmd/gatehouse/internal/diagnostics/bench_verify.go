@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -63,6 +64,8 @@ type verifyBench struct {
 type verifyReport struct {
 	PerMinute     float64            `json:"verifications_per_minute"`
 	Verifications int                `json:"verifications"`
+	Pairs         int                `json:"pairs,omitempty"`      // in --pictures
+	PairsUsed     int                `json:"pairs_used,omitempty"` // fewer if the time ran out first
 	Seconds       float64            `json:"seconds"`
 	Concurrent    int                `json:"concurrent"`
 	Latency       latencyPercentiles `json:"latency"`
@@ -100,7 +103,7 @@ func (b *verifyBench) run(ctx context.Context, c *cli.Call, args []string) (err 
 	}
 	var people []testPerson
 	if b.pictures != "" {
-		if people, err = readPeople(ctx, b.pictures); err != nil {
+		if people, err = readPeople(ctx, c, b.pictures); err != nil {
 			return err
 		}
 	}
@@ -112,17 +115,29 @@ func (b *verifyBench) run(ctx context.Context, c *cli.Call, args []string) (err 
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, e.Close()) }()
-	if people == nil {
-		p, err := drawSpecimenPerson(ctx, e)
-		if err != nil {
-			return err
+	defer func() {
+		if ctx.Err() == nil { // otherwise Close would wait for the preparation, and the process ends anyway
+			err = errors.Join(err, e.Close())
 		}
-		people = append(people, p)
-	}
+	}()
 	v := measurement.New(e, rules, time.Now).WithSpecimenWaiver()
-	verify := func(ctx context.Context, n int) (string, error) { return verifyWhole(ctx, v, people[n%len(people)]) }
-	if _, err := verify(ctx, 0); err != nil { // loads the models, which is not measured
+	used := make([]atomic.Bool, max(1, len(people)))
+	verify := func(ctx context.Context, n int) (string, error) {
+		used[n%len(people)].Store(true)
+		return verifyWhole(ctx, v, people[n%len(people)])
+	}
+	err = runUntilDone(ctx, func() error {
+		if people == nil {
+			p, err := drawSpecimenPerson(ctx, e)
+			if err != nil {
+				return err
+			}
+			people = append(people, p)
+		}
+		_, err := verify(ctx, 0) // loads the models, which is not measured
+		return err
+	})
+	if err != nil {
 		return err
 	}
 	if !c.JSON && !c.JSONL {
@@ -132,12 +147,33 @@ func (b *verifyBench) run(ctx context.Context, c *cli.Call, args []string) (err 
 	if err != nil {
 		return err
 	}
+	if b.pictures != "" {
+		r.Pairs = len(people)
+		for i := range used {
+			if used[i].Load() {
+				r.PairsUsed++
+			}
+		}
+	}
 	r.describeSetup(ctx, c, e)
 	cli.Show(c, r, (*verifyReport).text)
 	if slices.ContainsFunc(r.Devices, func(d deviceWork) bool { return d.Failures > 0 }) {
 		c.Exit = cli.ExitFailure
 	}
 	return nil
+}
+
+// runUntilDone returns the result of work, or returns as soon as ctx is done and leaves work running. Neither
+// drawing a specimen nor loading a model can be interrupted.
+func runUntilDone(ctx context.Context, work func() error) error {
+	done := make(chan error, 1)
+	go func() { done <- work() }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }
 
 // verifyWhole verifies a person and returns the decision. Pictures whose faces cannot be compared are refused,
@@ -221,6 +257,9 @@ func (r *verifyReport) text() string {
 	}
 	fmt.Fprintf(&w, "%.1f verifications a minute\n\n", r.PerMinute)
 	row("measured", "%d in %.1f s, %d at a time: %s", r.Verifications, r.Seconds, r.Concurrent, strings.Join(decisions, ", "))
+	if r.Pairs > 0 {
+		row("pictures", "%d of %s used", r.PairsUsed, cli.Plural(r.Pairs, "pair"))
+	}
 	row("latency", "p50 %.0f ms, p95 %.0f ms, p99 %.0f ms, max %.0f ms", r.Latency.P50, r.Latency.P95, r.Latency.P99, r.Latency.Max)
 	row("CPU time", "%.0f ms for each verification", r.CPU)
 	row("program", "gatehouse %s, models %s, device %s, %s", r.Version, r.Models, r.Device, cli.Plural(r.Workers, "worker"))

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -32,7 +34,7 @@ const (
 
 func (l *loadTest) loadPeople(ctx context.Context, c *cli.Call) ([]testPerson, error) {
 	if l.pictures != "" {
-		return readPeople(ctx, l.pictures)
+		return readPeople(ctx, c, l.pictures)
 	}
 	fmt.Fprintln(c.Err, "drawing the specimen")
 	c.Device = "cpu"
@@ -44,31 +46,62 @@ func (l *loadTest) loadPeople(ctx context.Context, c *cli.Call) ([]testPerson, e
 	return []testPerson{p}, errors.Join(err, e.Close())
 }
 
-// readPeople reads each person's NAME-document.* and NAME-selfie.* from dir.
-func readPeople(ctx context.Context, dir string) (all []testPerson, err error) {
+// pairFile matches the name of a person's picture, and captures the person and the kind of picture.
+var pairFile = regexp.MustCompile(`(?is)^(.*)-(document|selfie)\.`)
+
+// readPeople reads each person's NAME-document.* and NAME-selfie.* from dir, and warns of the files that it leaves out.
+func readPeople(ctx context.Context, c *cli.Call, dir string) (all []testPerson, err error) {
 	refuse := func(format string, a ...any) ([]testPerson, error) {
 		return nil, &cli.InputError{File: dir, Err: fmt.Errorf(format, a...)}
 	}
-	documents, err := filepath.Glob(filepath.Join(globQuote(dir), "*-document.*"))
+	const naming = "save each person's pictures as NAME-document.jpg and NAME-selfie.jpg"
+	if info, err := os.Stat(dir); err == nil && !info.IsDir() {
+		return refuse("this is not a directory; %s in one", naming)
+	}
+	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return refuse("cannot read the directory: %w", err)
+		return refuse("cannot read the directory: %w", cli.UnwrapPathError(err))
+	}
+	var documents, unused []string
+	selfies, paired := map[string][]string{}, map[string]bool{}
+	for _, e := range entries {
+		switch m := pairFile.FindStringSubmatch(e.Name()); {
+		case strings.HasPrefix(e.Name(), "."): // such as the ._ files of macOS
+		case m == nil:
+			unused = append(unused, e.Name())
+		case strings.EqualFold(m[2], "document"):
+			documents, paired[m[1]] = append(documents, e.Name()), true
+		default:
+			selfies[m[1]] = append(selfies[m[1]], e.Name())
+		}
 	}
 	if len(documents) == 0 {
-		return refuse("the directory has no pictures; save each person's pictures as NAME-document.jpg and NAME-selfie.jpg")
+		return refuse("the directory has no pictures of documents; %s", naming)
 	}
-	slices.Sort(documents)
+	for name, files := range selfies {
+		if !paired[name] {
+			unused = append(unused, files...)
+		}
+	}
+	if len(unused) > 0 {
+		slices.Sort(unused)
+		names := strings.Join(unused[:min(len(unused), 5)], ", ")
+		if len(unused) > 5 {
+			names += fmt.Sprintf(" and %d more", len(unused)-5)
+		}
+		c.Warn(fmt.Sprintf("%s: not used: %s; %s", dir, names, naming))
+	}
 	size := 0
 	for _, d := range documents {
-		name := d[:strings.LastIndex(d, "-document.")]
-		selfies, err := filepath.Glob(globQuote(name) + "-selfie.*")
-		if err != nil || len(selfies) != 1 {
-			return refuse("%s needs one selfie beside it, %s-selfie.jpg", filepath.Base(d), filepath.Base(name))
+		name := pairFile.FindStringSubmatch(d)[1]
+		if len(selfies[name]) != 1 {
+			return refuse("%s needs one selfie beside it, %s-selfie.jpg", d, name)
 		}
-		p := testPerson{name: name + "-*"}
-		if p.document, err = cli.ReadFile(ctx, d); err != nil {
+		p := testPerson{name: filepath.Join(dir, name+"-*")}
+		if p.document, err = cli.ReadFile(ctx, filepath.Join(dir, d)); err != nil {
 			return nil, err
 		}
-		if p.selfie, err = cli.ReadFile(ctx, selfies[0]); err != nil {
+		if p.selfie, err = cli.ReadFile(ctx, filepath.Join(dir, selfies[name][0])); err != nil {
 			return nil, err
 		}
 		if size += len(p.document) + len(p.selfie); size > maxPictures {
@@ -77,11 +110,6 @@ func readPeople(ctx context.Context, dir string) (all []testPerson, err error) {
 		all = append(all, p)
 	}
 	return all, nil
-}
-
-// globQuote escapes the glob metacharacters in path.
-func globQuote(path string) string {
-	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(path)
 }
 
 // drawSpecimenPerson returns the built-in test person: a photographed specimen and a selfie.
