@@ -48,6 +48,9 @@ func TestInferenceNode(t *testing.T) {
 	verifiesOnGPU()
 	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"workers":3}`)).Want(t, 200)
 	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"devices":["cuda:0"]}`)).Want(t, 409)
+	if status := gpu.At(home.Admin).Do(t, "GET", "/v1/status", nil).Want(t, 200); !strings.Contains(string(status.Body), "is an inference node") {
+		t.Errorf("%s", status.Body)
+	}
 	if there, here := gpu.Appliance().Jobs().Stats().Workers, a.Appliance().Jobs().Stats().Workers; there != 4 || here != 2 {
 		t.Errorf("%d jobs at a time there, %d here", there, here)
 	}
@@ -61,6 +64,7 @@ func TestInferenceNode(t *testing.T) {
 	if keys := home.Admin.Do(t, "GET", "/v1/keys", nil).Want(t, 200).Body; !strings.Contains(string(keys), `"pending_nodes":["gpu"]`) {
 		t.Errorf("the keys' status does not name the node that is down: %s", keys)
 	}
+	home.Admin.Do(t, "PUT", "/v1/cluster/members/gpu/capacity", appliancetest.JSON(`{"workers":3}`)).Want(t, 503)
 	c.StartAgain(t, gpu)
 	gpu.Serving(t)
 	roles("a voter true, gpu inference true")

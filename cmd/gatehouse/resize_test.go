@@ -32,11 +32,27 @@ func TestResizeAndReload(t *testing.T) {
 		testwait.Until(t, func() bool { return strings.Count(s.log.String(), logs) > before }, s.log.String)
 	}
 	says("cluster resize --workers 3", "After a restart it will have 1 worker and device cpu again")
-	says("cluster resize --device cuda:0", "without the CUDA pack")
+	says("cluster resize --device cuda:0", "usable CUDA pack: --runtime "+file+".missing")
 	reload("workers: 1\n", "SIGHUP is ignored")
 	reload("workers: 2\ndevice: cuda:0\n", "was not reloaded")
+	reload("workers: 010\n", "was not reloaded")
 	says("cluster status", "runs with 3 workers and device cpu until it restarts")
 	reload("workers: 2\n", "the node was resized")
 	says("cluster resize --device cpu", "2 workers and device cpu, as it is configured")
 	s.stop(t)
+}
+
+func TestEarlierReleaseGetsAdviceToUpgrade(t *testing.T) {
+	refusal := func(status int, kind string) reply {
+		return reply{status, map[string]any{"type": "urn:gatehouse:problem:" + kind, "status": status, "detail": "not known", "next": "see /v1/openapi.yaml"}}
+	}
+	n := newStandIn(t, map[string]reply{
+		"POST /v1/cluster/invitations":       refusal(400, "unknown-member"),
+		"PUT /v1/cluster/members/a/capacity": refusal(404, "no-such-route"),
+	})
+	for _, line := range []string{"cluster invite --no-vote", "cluster resize a --workers 1"} {
+		if o := n.do(t, words(line)...); o.code != 3 || !strings.Contains(o.stderr, "upgrade all nodes") {
+			t.Errorf("%s: %+v", line, o)
+		}
+	}
 }

@@ -46,7 +46,8 @@ func (s *Service) Remove(ctx context.Context, c access.Caller, node string) erro
 func (s *Service) checkRemovable(servers []cluster.Server, node string) error {
 	switch voters, up := s.countOtherVoters(servers, node); {
 	case voters == 0:
-		return problem.New(problem.ClusterState, "the node is the only node with a vote: wait until another node is promoted")
+		return problem.New(problem.ClusterState,
+			"the node is the only node with a vote: replace it with 'gatehouse cluster replace', or first add two nodes that can vote")
 	case up < voters/2+1:
 		return problem.New(problem.ClusterState, "without this node, only %d of %d voters would answer, which is not a majority", up, voters)
 	}

@@ -71,7 +71,7 @@ func (s *Service) requestResize(ctx context.Context, node string, q resizeReques
 	}
 	answer, err := s.Port.Do(peer.RPC, node, r)
 	if err != nil {
-		return nil, problem.New(problem.ClusterState, "%s does not answer", s.Directory.Name(node)).
+		return nil, problem.New(problem.Unavailable, "%s does not answer", s.Directory.Name(node)).
 			WithAdvice("look at 'gatehouse cluster status', which also shows whether the change was made").WithCause(err)
 	}
 	defer answer.Body.Close()

@@ -3,12 +3,14 @@ package cluster
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"flag"
 	"fmt"
 	"net"
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -55,10 +57,22 @@ Example:
 				if *noVote { // an earlier release refuses the field
 					r.NoVote, describe = noVote, describeInferenceInvitation
 				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) { return n.Invite(ctx, r) }, describe)
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Invitation, error) {
+					i, err := n.Invite(ctx, r)
+					return i, adviseUpgrade(err, problem.UnknownMember)
+				}, describe)
 			}
 		},
 	}
+}
+
+// adviseUpgrade replaces the advice of a refusal of this kind, with which an earlier release answers a request
+// that it does not know.
+func adviseUpgrade(err error, kind problem.Kind) error {
+	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Type == "urn:gatehouse:problem:"+string(kind) {
+		p.Next = "the node runs an earlier release: upgrade all nodes ('gatehouse help upgrade'), then run 'gatehouse cluster finalise'"
+	}
+	return err
 }
 
 func describeInvitation(i *api.Invitation) string {
@@ -71,7 +85,7 @@ If you start the node yourself, use 'gatehouse cluster join' instead.
 }
 
 func describeInferenceInvitation(i *api.Invitation) string {
-	return describeInvitation(i) + "\nThe new node will never vote, but it gets the keys and all data: protect it like any node.\n"
+	return describeInvitation(i) + "\nThe new node will be an inference node, which never votes. It gets the keys and all data:\nprotect it like any node.\n"
 }
 
 func clusterReplaceCommand() cli.Command {

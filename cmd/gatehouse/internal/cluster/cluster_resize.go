@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
@@ -52,7 +53,10 @@ Example:
 						return err
 					}
 				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Sizing, error) { return resize(ctx, n, args, change) }, describeSizing)
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Sizing, error) {
+					s, err := resize(ctx, n, args, change)
+					return s, adviseUpgrade(err, problem.NoRoute)
+				}, describeSizing)
 			}
 		},
 	}
