@@ -30,7 +30,7 @@ func TestOpenSetWithoutData(t *testing.T) {
 func TestServiceWithoutTheProgram(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for part, want := range map[string]string{
-		"api":     "figure api_over_engine - ratio goal >= 0.9 skipped:no-binary",
+		"api":     "figure api_over_engine - ratio goal >= 0.92 skipped:no-binary",
 		"uploads": "figure upload_memory_kb - KB goal < 1024 skipped:no-binary",
 		"start":   "figure node_start_10k_s - s goal - - skipped:no-binary",
 	} {
