@@ -45,7 +45,7 @@ var memberDamages = []struct {
 			must(t, tx.Bucket([]byte("members")).Put(k(id), []byte{}))
 			change(t, tx, "members", k(id), func(m *command.Member) { m.Id, m.Address = id, id+":1" })
 		}
-	}, "member", ": 8, the limit is 7"},
+	}, "member", ": 8 and 0 inference nodes, the limits are 7 and 16"},
 	{"an invitation is damaged", func(t *testing.T, tx *bolt.Tx) {
 		must(t, tx.Bucket([]byte("invitations")).Put(k("inv"), []byte("\xff")))
 	}, "row", "cannot be read"},
@@ -65,7 +65,7 @@ var memberDamages = []struct {
 		for i := range 7 {
 			must(t, tx.Bucket([]byte("invitations")).Put(k(fmt.Sprint("inv_", i)), nil))
 		}
-	}, "invitation", ": 8, the limit is 7"},
+	}, "invitation", ": 8 and 0 inference nodes, the limits are 7 and 16"},
 	{"the authority is damaged", func(t *testing.T, tx *bolt.Tx) {
 		must(t, tx.Bucket([]byte("meta")).Put(k("authority"), []byte("\xff")))
 	}, "row", `meta "authority": the row cannot be read`},
