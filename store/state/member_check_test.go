@@ -65,7 +65,7 @@ var memberDamages = []struct {
 		for i := range 7 {
 			must(t, tx.Bucket([]byte("invitations")).Put(k(fmt.Sprint("inv_", i)), nil))
 		}
-	}, "invitation", ": 8 and 0 inference nodes, the limits are 7 and 16"},
+	}, "invitation", ": 8, the limit is 7"},
 	{"the authority is damaged", func(t *testing.T, tx *bolt.Tx) {
 		must(t, tx.Bucket([]byte("meta")).Put(k("authority"), []byte("\xff")))
 	}, "row", `meta "authority": the row cannot be read`},
