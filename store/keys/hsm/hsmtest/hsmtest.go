@@ -1,0 +1,131 @@
+// Package hsmtest gives a test a SoftHSM token of its own, behind a library that can inject faults.
+package hsmtest
+
+import (
+	_ "embed"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/store/keys/hsm"
+	"gatehouse/store/testwait"
+)
+
+// PIN is the user PIN of a new token.
+const PIN = "pin-of-the-test"
+
+// softHSM is where Debian's package softhsm2 installs the library.
+const softHSM = "/usr/lib/softhsm/libsofthsm2.so"
+
+//go:embed testdata/shim.c
+var shimSource string
+
+// Fault is a misbehaviour of the token or its library.
+type Fault string
+
+// The faults that a test can inject. They affect every client of the token.
+const (
+	Removed      Fault = "removed"        // the token is absent, and open sessions fail
+	Crash        Fault = "crash"          // the library aborts in each operation on a key
+	Hang         Fault = "hang"           // the library never returns from an operation on a key
+	CrashInLogin Fault = "crash-in-login" // the library aborts after the token has checked the PIN
+	FinalTry     Fault = "final-try"      // the token reports that one more wrong PIN locks it
+	Forbidden    Fault = "forbidden"      // no key may decrypt
+	OwnIV        Fault = "own-iv"         // the token replaces the caller's IV
+)
+
+// Token is a SoftHSM token in a temporary directory.
+type Token struct {
+	// Config is for a node or a tool, which add their own Ledger. Another process needs Config.Env in its
+	// environment.
+	Config hsm.Config
+
+	t   testing.TB
+	dir string
+}
+
+// New creates a token without keys.
+func New(t testing.TB) *Token {
+	t.Helper()
+	dir := t.TempDir()
+	k := &Token{t: t, dir: dir, Config: hsm.Config{Library: filepath.Join(dir, "shim.so"), Token: "gatehouse-test", PINFile: filepath.Join(dir, "pin"),
+		Timeout: testwait.Timeout, Backoff: 10 * time.Millisecond,
+		Env: []string{"SOFTHSM2_CONF=" + filepath.Join(dir, "softhsm2.conf"), "HSMTEST_DIR=" + dir, "HSMTEST_LIBRARY=" + softHSM}}}
+	k.check(os.Mkdir(filepath.Join(dir, "tokens"), 0o700))
+	k.write("softhsm2.conf", "directories.tokendir = "+filepath.Join(dir, "tokens")+"\nlog.level = ERROR\n")
+	k.write("shim.c", shimSource)
+	k.WritePIN(PIN)
+	k.run("gcc", "-shared", "-fPIC", "-o", k.Config.Library, filepath.Join(dir, "shim.c"), "-ldl")
+	k.run("softhsm2-util", "--init-token", "--free", "--label", k.Config.Token, "--pin", PIN, "--so-pin", "officer-"+PIN)
+	return k
+}
+
+// Client returns a client with a ledger of its own, such as the bank's key custodian would use to generate and
+// destroy keys. It is closed when the test ends.
+func (k *Token) Client() *hsm.Client {
+	k.t.Helper()
+	c := k.Config
+	c.Ledger = filepath.Join(k.t.TempDir(), "ledger")
+	client, err := hsm.New(c)
+	k.check(err)
+	k.t.Cleanup(func() { client.Close() })
+	return client
+}
+
+// WritePIN replaces the content of the PIN file. The token's own PIN stays the same.
+func (k *Token) WritePIN(pin string) { k.write("pin", pin+"\n") }
+
+// Inject starts a fault, and returns the function that ends it.
+func (k *Token) Inject(f Fault) (end func()) {
+	k.write(string(f), "")
+	return func() { k.check(os.Remove(filepath.Join(k.dir, string(f)))) }
+}
+
+// Logins returns how many logins the token has accepted and rejected.
+func (k *Token) Logins() (accepted, rejected int) { return k.count("accepted"), k.count("rejected") }
+
+// Hung returns how many calls the fault Hang has caught.
+func (k *Token) Hung() int { return k.count("hung") }
+
+// Keys returns the number of keys in the token, in which SoftHSM keeps a file for each and one for itself.
+func (k *Token) Keys() int {
+	files, err := filepath.Glob(filepath.Join(k.dir, "tokens", "*", "*-*.object"))
+	k.check(err)
+	return len(files)
+}
+
+func (k *Token) count(name string) int {
+	data, err := os.ReadFile(filepath.Join(k.dir, name))
+	if !errors.Is(err, fs.ErrNotExist) {
+		k.check(err)
+	}
+	return len(data)
+}
+
+// write replaces a file atomically, because clients may be reading it.
+func (k *Token) write(name, content string) {
+	path := filepath.Join(k.dir, name)
+	k.check(os.WriteFile(path+".new", []byte(content), 0o600))
+	k.check(os.Rename(path+".new", path))
+}
+
+func (k *Token) run(program string, args ...string) {
+	k.t.Helper()
+	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), k.Config.Env...)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		k.t.Fatalf("%s: %v: %s (run 'cmd/deps.sh test' to install what the tests need)", program, err, strings.TrimSpace(string(out)))
+	}
+}
+
+func (k *Token) check(err error) {
+	k.t.Helper()
+	if err != nil {
+		k.t.Fatal(err)
+	}
+}

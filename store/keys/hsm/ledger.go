@@ -1,0 +1,141 @@
+package hsm
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"golang.org/x/crypto/argon2"
+
+	"gatehouse/store/disk"
+)
+
+// maxRejectedPINs bounds the ledger. The oldest PIN is forgotten first.
+const maxRejectedPINs = 64
+
+// ledger is a file in which one machine remembers the PINs that tokens have rejected, so that it never sends one
+// twice. It is also the Counter of tools that run without a cluster.
+type ledger struct{ path string }
+
+// tokenRecord is the ledger's entry for one token.
+type tokenRecord struct {
+	// Rejected holds Argon2id hashes with Salt, because a mistyped PIN is close to the right one.
+	Rejected [][]byte `json:"rejected,omitempty"`
+	Salt     []byte   `json:"salt,omitempty"`
+	// Failures counts the failed logins since the last success. Pending is set while one is reserved.
+	Failures int  `json:"failures,omitempty"`
+	Pending  bool `json:"pending,omitempty"`
+}
+
+func (r *tokenRecord) hash(pin []byte) []byte {
+	return argon2.IDKey(pin, r.Salt, 3, 64<<10, 4, 32) // RFC 9106, section 4, second option
+}
+
+func (l ledger) read() (map[string]tokenRecord, error) {
+	var tokens map[string]tokenRecord
+	data, err := os.ReadFile(l.path)
+	if err == nil {
+		err = json.Unmarshal(data, &tokens)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("%w: %s cannot be read (%v): check the PIN with the vendor's tool, then delete that file", ErrPINBlocked, l.path, err)
+	}
+	if tokens == nil {
+		tokens = map[string]tokenRecord{}
+	}
+	return tokens, nil
+}
+
+// update changes a token's record durably, unless change fails.
+func (l ledger) update(token string, change func(*tokenRecord) error) error {
+	tokens, err := l.read()
+	if err != nil {
+		return err
+	}
+	r := tokens[token]
+	if err := change(&r); err != nil {
+		return err
+	}
+	if tokens[token] = r; len(r.Rejected) == 0 && r.Failures == 0 && !r.Pending {
+		delete(tokens, token)
+	}
+	if len(tokens) == 0 {
+		if err := os.Remove(l.path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	data, err := json.Marshal(tokens)
+	if err == nil {
+		err = disk.WriteFile(l.path, append(data, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("%w: the login cannot be counted: %w", ErrUnavailable, err)
+	}
+	return nil
+}
+
+// checkPIN returns ErrWrongPIN if the token has rejected pin before.
+func (l ledger) checkPIN(c Config, pin []byte) error {
+	tokens, err := l.read()
+	r := tokens[c.Token]
+	if err != nil || len(r.Rejected) == 0 {
+		return err
+	}
+	hash := r.hash(pin)
+	for _, rejected := range r.Rejected {
+		if subtle.ConstantTimeCompare(hash, rejected) == 1 {
+			return fmt.Errorf("%w: token %q has rejected it before, so it is not tried again: write the right PIN to %s", ErrWrongPIN, c.Token, c.PINFile)
+		}
+	}
+	return nil
+}
+
+func (l ledger) rememberPIN(token string, pin []byte) error {
+	return l.update(token, func(r *tokenRecord) error {
+		if r.Salt == nil {
+			r.Salt = []byte(rand.Text())
+		}
+		r.Rejected = append(r.Rejected[max(0, len(r.Rejected)+1-maxRejectedPINs):], r.hash(pin))
+		return nil
+	})
+}
+
+// Reserve implements Counter. The token's flag is all that this machine knows about the logins of others, so a
+// failure that is not its own blocks it.
+func (l ledger) Reserve(_ context.Context, login Login) error {
+	return l.update(login.Token, func(r *tokenRecord) error {
+		if r.Pending && login.CountLow {
+			r.Failures++
+		}
+		switch {
+		case r.Failures >= MaxFailures:
+			return fmt.Errorf("%w: %d logins to token %q have failed: log in once with the vendor's tool to check the PIN, then delete %s",
+				ErrPINBlocked, r.Failures, login.Token, l.path)
+		case r.Failures == 0 && login.CountLow:
+			return fmt.Errorf("%w: token %q reports a wrong PIN from elsewhere: log in once with the vendor's tool to check the PIN, then try again",
+				ErrPINBlocked, login.Token)
+		}
+		r.Pending = true
+		return nil
+	})
+}
+
+// Settle implements Counter.
+func (l ledger) Settle(_ context.Context, token string, o Outcome) error {
+	return l.update(token, func(r *tokenRecord) error {
+		r.Pending = false
+		switch o {
+		case Accepted:
+			r.Failures = 0
+		case Rejected:
+			r.Failures++
+		}
+		return nil
+	})
+}
