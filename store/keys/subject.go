@@ -38,6 +38,11 @@ func EpochOf(wrapped []byte) uint32 {
 // NewSubject generates a subject's key. It also returns the key wrapped by its shard's erasure key, for the
 // caller to store.
 func (t *Tenant) NewSubject(subject string) (u *Subject, wrapped []byte, err error) {
+	return t.addSubject(subject, t.store.random)
+}
+
+// addSubject is NewSubject for the key that fill supplies.
+func (t *Tenant) addSubject(subject string, fill func([]byte) error) (u *Subject, wrapped []byte, err error) {
 	if err := checkName("subject", subject); err != nil {
 		return nil, nil, err
 	}
@@ -58,7 +63,7 @@ func (t *Tenant) NewSubject(subject string) (u *Subject, wrapped []byte, err err
 		if err := k.newUnwrapper().open(&erasure, t.id, u.shard, current); err != nil {
 			return err
 		}
-		if err := t.store.random(own[:]); err != nil {
+		if err := fill(own[:]); err != nil {
 			return err
 		}
 		wrapped, err = erasure.seal(typeSubjectKey, u.epoch, own[:], u.wrapParts()...)

@@ -57,9 +57,8 @@ func (s *Store) PrepareTenant(tenant string) (wrapped []byte, c *RingChange, err
 	if r.tenants[tenant] != nil {
 		return nil, nil, fmt.Errorf("tenant %s %w", tenant, ErrExists)
 	}
-	var k, erasure key
+	var k key
 	defer clear(k[:])
-	defer clear(erasure[:])
 	if err := s.random(k[:]); err != nil {
 		return nil, nil, err
 	}
@@ -68,21 +67,32 @@ func (s *Store) PrepareTenant(tenant string) (wrapped []byte, c *RingChange, err
 	if err != nil {
 		return nil, nil, err
 	}
-	e := new(erasureKeys)
-	for shard := range e {
-		if err := s.random(erasure[:]); err != nil {
-			return nil, nil, err
-		}
-		record, err := k.seal(typeErasureKey, firstTenantKey, erasure[:], erasureParts(tenant, byte(shard), firstEpoch)...)
-		if err != nil {
-			return nil, nil, err
-		}
-		e[shard] = []erasureKey{{epoch: firstEpoch, state: active, record: record}}
+	e, err := s.newErasureKeys(tenant, &k, firstTenantKey)
+	if err != nil {
+		return nil, nil, err
 	}
 	if c, err = s.prepareChange(r.withTenant(tenant, e)); err != nil {
 		return nil, nil, err
 	}
 	return wrapped, c, nil
+}
+
+// newErasureKeys generates the first erasure key of each shard, wrapped by the given version of the tenant's key.
+func (s *Store) newErasureKeys(tenant string, k *key, version uint32) (*erasureKeys, error) {
+	var erasure key
+	defer clear(erasure[:])
+	e := new(erasureKeys)
+	for shard := range e {
+		if err := s.random(erasure[:]); err != nil {
+			return nil, err
+		}
+		record, err := k.seal(typeErasureKey, version, erasure[:], erasureParts(tenant, byte(shard), firstEpoch)...)
+		if err != nil {
+			return nil, err
+		}
+		e[shard] = []erasureKey{{epoch: firstEpoch, state: active, record: record}}
+	}
+	return e, nil
 }
 
 func erasureParts(tenant string, shard byte, epoch uint32) []string {
