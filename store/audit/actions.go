@@ -214,6 +214,12 @@ const (
 	ProviderTest  Action = "tenant.provider.test"
 	TenantSuspend Action = "tenant.suspend"
 
+	TenantDeleteFinalise  Action = "tenant.delete.finalise"
+	TenantRequest         Action = "tenant.request"
+	TenantRequestApprove  Action = "tenant.request.approve"
+	TenantRequestWithdraw Action = "tenant.request.withdraw"
+	TenantResume          Action = "tenant.resume"
+
 	TrustApprove Action = "trust.approve"
 	TrustPropose Action = "trust.propose"
 	TrustReject  Action = "trust.reject"
@@ -408,7 +414,12 @@ var actionDescriptions = []actionDescription{
 	{action: TenantChange, text: "the settings of a tenant were changed"},
 	{action: TenantCreate, text: "a tenant was created"},
 	{action: TenantDelete, text: "a tenant was deleted and its key destroyed"},
+	{action: TenantDeleteFinalise, text: "the keys of a deleted tenant were destroyed, and every node has wiped its data", since: 5},
 	{action: ProviderTest, text: "the settings of an identity provider were tried", since: 5},
+	{action: TenantRequest, text: "the export or deletion of a tenant was requested", since: 5},
+	{action: TenantRequestApprove, text: "the export or deletion of a tenant was approved by a second person", since: 5},
+	{action: TenantRequestWithdraw, text: "a request to export or delete a tenant was withdrawn", since: 5},
+	{action: TenantResume, text: "a suspended tenant was resumed", since: 5},
 	{action: TenantSuspend, text: "a tenant was suspended"},
 	{action: TrustApprove, text: "a change of the trust store was approved by a second person", since: 5},
 	{action: TrustPropose, text: "a change of the trust store was proposed", since: 5},

@@ -109,6 +109,9 @@ const (
 	Type_ATTEND                  Type = 187 // staff vouch that the customer is with them
 	Type_SET_QUOTA               Type = 92  // how much a tenant may use
 	Type_SET_TARIFF              Type = 157 // the prices from which a tenant's costs are estimated
+	Type_SUSPEND_TENANT          Type = 215 // or resume it
+	Type_REQUEST_TENANT_ACTION   Type = 216 // its export or deletion awaits approval
+	Type_SETTLE_TENANT_REQUEST   Type = 217 // somebody else has approved it, or it is withdrawn
 	Type_ISSUE_LINK              Type = 182 // a new capture link replaces the one before
 	Type_REDEEM_LINK             Type = 183 // a browser takes the ticket
 	Type_CHANGE_TICKET           Type = 184 // the customer's consent and choices
@@ -207,6 +210,9 @@ var (
 		187: "ATTEND",
 		92:  "SET_QUOTA",
 		157: "SET_TARIFF",
+		215: "SUSPEND_TENANT",
+		216: "REQUEST_TENANT_ACTION",
+		217: "SETTLE_TENANT_REQUEST",
 		182: "ISSUE_LINK",
 		183: "REDEEM_LINK",
 		184: "CHANGE_TICKET",
@@ -302,6 +308,9 @@ var (
 		"ATTEND":                  187,
 		"SET_QUOTA":               92,
 		"SET_TARIFF":              157,
+		"SUSPEND_TENANT":          215,
+		"REQUEST_TENANT_ACTION":   216,
+		"SETTLE_TENANT_REQUEST":   217,
 		"ISSUE_LINK":              182,
 		"REDEEM_LINK":             183,
 		"CHANGE_TICKET":           184,
@@ -5015,6 +5024,388 @@ func (x *SetTariff) GetTariff() *Tariff {
 	return nil
 }
 
+type SuspendTenant struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Resume        bool                   `protobuf:"varint,2,opt,name=resume,proto3" json:"resume,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SuspendTenant) Reset() {
+	*x = SuspendTenant{}
+	mi := &file_command_proto_msgTypes[74]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SuspendTenant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SuspendTenant) ProtoMessage() {}
+
+func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[74]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
+func (*SuspendTenant) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{74}
+}
+
+func (x *SuspendTenant) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *SuspendTenant) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
+type RequestTenantAction struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Request       *TenantRequest         `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RequestTenantAction) Reset() {
+	*x = RequestTenantAction{}
+	mi := &file_command_proto_msgTypes[75]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RequestTenantAction) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RequestTenantAction) ProtoMessage() {}
+
+func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[75]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
+func (*RequestTenantAction) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{75}
+}
+
+func (x *RequestTenantAction) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *RequestTenantAction) GetRequest() *TenantRequest {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+type SettleTenantRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Request       string                 `protobuf:"bytes,2,opt,name=request,proto3" json:"request,omitempty"`
+	Approve       bool                   `protobuf:"varint,3,opt,name=approve,proto3" json:"approve,omitempty"` // else it is withdrawn
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleTenantRequest) Reset() {
+	*x = SettleTenantRequest{}
+	mi := &file_command_proto_msgTypes[76]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleTenantRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleTenantRequest) ProtoMessage() {}
+
+func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[76]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
+func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{76}
+}
+
+func (x *SettleTenantRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *SettleTenantRequest) GetRequest() string {
+	if x != nil {
+		return x.Request
+	}
+	return ""
+}
+
+func (x *SettleTenantRequest) GetApprove() bool {
+	if x != nil {
+		return x.Approve
+	}
+	return false
+}
+
+// TenantRequest is an action on a tenant that needs two platform administrators.
+type TenantRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Action        string                 `protobuf:"bytes,2,opt,name=action,proto3" json:"action,omitempty"`         // delete, export
+	Recipients    []string               `protobuf:"bytes,3,rep,name=recipients,proto3" json:"recipients,omitempty"` // of an export: the public keys to which it is encrypted
+	Home          string                 `protobuf:"bytes,4,opt,name=home,proto3" json:"home,omitempty"`             // the tenant that the administrators' credentials belong to
+	By            *Actor                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`                 // this and what follows is set by the state
+	AtNs          int64                  `protobuf:"varint,6,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	ApprovedBy    *Actor                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	ApprovedNs    int64                  `protobuf:"varint,8,opt,name=approved_ns,json=approvedNs,proto3" json:"approved_ns,omitempty"`
+	UntilNs       int64                  `protobuf:"varint,9,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"` // when it expires; the approval renews it
+	Checked       string                 `protobuf:"bytes,10,opt,name=checked,proto3" json:"checked,omitempty"`                // of an approved deletion: no subject up to this one is under retention
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantRequest) Reset() {
+	*x = TenantRequest{}
+	mi := &file_command_proto_msgTypes[77]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantRequest) ProtoMessage() {}
+
+func (x *TenantRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[77]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
+func (*TenantRequest) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{77}
+}
+
+func (x *TenantRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *TenantRequest) GetAction() string {
+	if x != nil {
+		return x.Action
+	}
+	return ""
+}
+
+func (x *TenantRequest) GetRecipients() []string {
+	if x != nil {
+		return x.Recipients
+	}
+	return nil
+}
+
+func (x *TenantRequest) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *TenantRequest) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *TenantRequest) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *TenantRequest) GetApprovedBy() *Actor {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return nil
+}
+
+func (x *TenantRequest) GetApprovedNs() int64 {
+	if x != nil {
+		return x.ApprovedNs
+	}
+	return 0
+}
+
+func (x *TenantRequest) GetUntilNs() int64 {
+	if x != nil {
+		return x.UntilNs
+	}
+	return 0
+}
+
+func (x *TenantRequest) GetChecked() string {
+	if x != nil {
+		return x.Checked
+	}
+	return ""
+}
+
+// TenantDeletion marks the row of a deleted tenant, and records how far the deletion has come.
+type TenantDeletion struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AtNs          int64                  `protobuf:"varint,1,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	RequestedBy   *Actor                 `protobuf:"bytes,2,opt,name=requested_by,json=requestedBy,proto3" json:"requested_by,omitempty"`
+	ApprovedBy    *Actor                 `protobuf:"bytes,3,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	Table         string                 `protobuf:"bytes,4,opt,name=table,proto3" json:"table,omitempty"` // in which the purge of its rows goes on; empty: none is left
+	From          []byte                 `protobuf:"bytes,5,opt,name=from,proto3" json:"from,omitempty"`   // and at which key
+	PurgedNs      int64                  `protobuf:"varint,6,opt,name=purged_ns,json=purgedNs,proto3" json:"purged_ns,omitempty"`
+	Purged        uint64                 `protobuf:"varint,7,opt,name=purged,proto3" json:"purged,omitempty"`                  // the entry that deleted the last row
+	FinalNs       int64                  `protobuf:"varint,8,opt,name=final_ns,json=finalNs,proto3" json:"final_ns,omitempty"` // its keys are destroyed, and every member has wiped its disk
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantDeletion) Reset() {
+	*x = TenantDeletion{}
+	mi := &file_command_proto_msgTypes[78]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantDeletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantDeletion) ProtoMessage() {}
+
+func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[78]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
+func (*TenantDeletion) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{78}
+}
+
+func (x *TenantDeletion) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *TenantDeletion) GetRequestedBy() *Actor {
+	if x != nil {
+		return x.RequestedBy
+	}
+	return nil
+}
+
+func (x *TenantDeletion) GetApprovedBy() *Actor {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return nil
+}
+
+func (x *TenantDeletion) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *TenantDeletion) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *TenantDeletion) GetPurgedNs() int64 {
+	if x != nil {
+		return x.PurgedNs
+	}
+	return 0
+}
+
+func (x *TenantDeletion) GetPurged() uint64 {
+	if x != nil {
+		return x.Purged
+	}
+	return 0
+}
+
+func (x *TenantDeletion) GetFinalNs() int64 {
+	if x != nil {
+		return x.FinalNs
+	}
+	return 0
+}
+
 // Tariff holds a tenant's own prices, in millionths of the currency's unit.
 type Tariff struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
@@ -5030,7 +5421,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5042,7 +5433,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5055,7 +5446,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -5112,7 +5503,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5124,7 +5515,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5137,7 +5528,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ImportList) GetList() string {
@@ -5178,7 +5569,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5190,7 +5581,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5203,7 +5594,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ActivateList) GetList() string {
@@ -5232,7 +5623,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5244,7 +5635,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5257,7 +5648,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *UndoList) GetList() string {
@@ -5297,7 +5688,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5309,7 +5700,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5322,7 +5713,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RemoveList) GetList() string {
@@ -5354,7 +5745,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5366,7 +5757,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5379,7 +5770,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -5485,7 +5876,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5497,7 +5888,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5510,7 +5901,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -5552,7 +5943,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5564,7 +5955,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5577,7 +5968,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *EntryRef) GetList() string {
@@ -5606,7 +5997,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5618,7 +6009,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5631,7 +6022,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -5682,7 +6073,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5694,7 +6085,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5707,7 +6098,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -5808,7 +6199,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5820,7 +6211,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5833,7 +6224,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -5934,7 +6325,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5946,7 +6337,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5959,7 +6350,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -6009,7 +6400,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6021,7 +6412,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6034,7 +6425,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *AlertCount) GetList() string {
@@ -6077,7 +6468,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6089,7 +6480,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6102,7 +6493,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -6152,7 +6543,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6164,7 +6555,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6177,7 +6568,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -6263,7 +6654,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6275,7 +6666,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6288,7 +6679,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -6331,7 +6722,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6343,7 +6734,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6356,7 +6747,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -6396,7 +6787,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6408,7 +6799,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6421,7 +6812,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -6440,7 +6831,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6452,7 +6843,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6465,7 +6856,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -6486,7 +6877,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6498,7 +6889,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6511,7 +6902,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -6545,7 +6936,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6557,7 +6948,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6570,7 +6961,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -6596,7 +6987,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6608,7 +6999,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6621,7 +7012,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -6641,7 +7032,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6653,7 +7044,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6666,7 +7057,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -6691,7 +7082,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6703,7 +7094,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6716,7 +7107,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 type Reseal struct {
@@ -6728,7 +7119,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6740,7 +7131,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6753,7 +7144,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -6776,7 +7167,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6788,7 +7179,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6801,7 +7192,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *Resealed) GetTable() string {
@@ -6850,7 +7241,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6862,7 +7253,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6875,7 +7266,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -6952,6 +7343,9 @@ type Tenant struct {
 	SameCreatorNs int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"` // time of the last four-eyes approval by two new credentials with one creator; set by the state
 	Connectors    []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                               // set by the state
 	Tariff        *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                       // set by the state
+	SuspendedNs   int64                  `protobuf:"varint,178,opt,name=suspended_ns,json=suspendedNs,proto3" json:"suspended_ns,omitempty"`        // 0: it is not suspended; set by the state
+	Requests      []*TenantRequest       `protobuf:"bytes,179,rep,name=requests,proto3" json:"requests,omitempty"`                                  // at most one for each action; set by the state
+	Deletion      *TenantDeletion        `protobuf:"bytes,180,opt,name=deletion,proto3" json:"deletion,omitempty"`                                  // the row is a tombstone; set by the state
 	Trust         *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                        // the active version of its trust store; set by the state
 	TrustWaiting  *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`      // set by the state
 	unknownFields protoimpl.UnknownFields
@@ -6960,7 +7354,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6972,7 +7366,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6985,7 +7379,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *Tenant) GetId() string {
@@ -7051,6 +7445,27 @@ func (x *Tenant) GetTariff() *Tariff {
 	return nil
 }
 
+func (x *Tenant) GetSuspendedNs() int64 {
+	if x != nil {
+		return x.SuspendedNs
+	}
+	return 0
+}
+
+func (x *Tenant) GetRequests() []*TenantRequest {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+func (x *Tenant) GetDeletion() *TenantDeletion {
+	if x != nil {
+		return x.Deletion
+	}
+	return nil
+}
+
 func (x *Tenant) GetTrust() *TrustVersion {
 	if x != nil {
 		return x.Trust
@@ -7087,7 +7502,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7099,7 +7514,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7112,7 +7527,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Client) GetId() string {
@@ -7217,7 +7632,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7229,7 +7644,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7242,7 +7657,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *Issuer) GetId() string {
@@ -7283,7 +7698,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7295,7 +7710,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7308,7 +7723,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *Subject) GetId() string {
@@ -7435,7 +7850,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7447,7 +7862,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7460,7 +7875,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -7531,7 +7946,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7543,7 +7958,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7556,7 +7971,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Shards) GetTenant() string {
@@ -7591,7 +8006,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7603,7 +8018,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7616,7 +8031,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Wiped) GetNode() string {
@@ -7644,7 +8059,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7656,7 +8071,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7669,7 +8084,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -7712,7 +8127,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7724,7 +8139,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7737,7 +8152,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Ticket) GetLink() string {
@@ -7814,7 +8229,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7826,7 +8241,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7839,7 +8254,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -7874,7 +8289,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7886,7 +8301,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7899,7 +8314,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -7936,7 +8351,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7948,7 +8363,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7961,7 +8376,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -8008,7 +8423,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8020,7 +8435,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8033,7 +8448,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -8094,7 +8509,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8106,7 +8521,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8119,7 +8534,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Session) GetId() string {
@@ -8444,7 +8859,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8456,7 +8871,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8469,7 +8884,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Evidence) GetId() string {
@@ -8575,7 +8990,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8587,7 +9002,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8600,7 +9015,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Result) GetSession() string {
@@ -8647,7 +9062,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8659,7 +9074,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8672,7 +9087,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Template) GetSession() string {
@@ -8744,7 +9159,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8756,7 +9171,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8769,7 +9184,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -8810,7 +9225,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8822,7 +9237,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8835,7 +9250,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -8873,7 +9288,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8885,7 +9300,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8898,7 +9313,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -8977,7 +9392,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8989,7 +9404,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9002,7 +9417,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -9046,7 +9461,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9058,7 +9473,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9071,7 +9486,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -9120,7 +9535,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9132,7 +9547,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9145,7 +9560,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Embedding) GetModel() string {
@@ -9178,7 +9593,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9190,7 +9605,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9203,7 +9618,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *ModelPack) GetName() string {
@@ -9266,7 +9681,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9278,7 +9693,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9291,7 +9706,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -9326,7 +9741,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9338,7 +9753,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9351,7 +9766,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -9425,7 +9840,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9437,7 +9852,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9450,7 +9865,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -9508,7 +9923,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9520,7 +9935,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9533,7 +9948,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -9584,7 +9999,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9596,7 +10011,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9609,7 +10024,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -9703,7 +10118,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9715,7 +10130,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9728,7 +10143,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -9776,7 +10191,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9788,7 +10203,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9801,7 +10216,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *TrialCount) GetName() string {
@@ -9833,7 +10248,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9845,7 +10260,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9858,7 +10273,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Trial) GetPair() string {
@@ -9918,7 +10333,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9930,7 +10345,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9943,7 +10358,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Enrolment) GetList() string {
@@ -10004,7 +10419,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10016,7 +10431,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10029,7 +10444,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Blocked) GetId() string {
@@ -10095,7 +10510,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10107,7 +10522,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10120,7 +10535,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -10182,7 +10597,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10194,7 +10609,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10207,7 +10622,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -10264,7 +10679,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10276,7 +10691,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10289,7 +10704,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -10328,7 +10743,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10340,7 +10755,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10353,7 +10768,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -10403,7 +10818,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10415,7 +10830,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10428,7 +10843,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -10459,7 +10874,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10471,7 +10886,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10484,7 +10899,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Invitation) GetId() string {
@@ -10543,7 +10958,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10555,7 +10970,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10568,7 +10983,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Member) GetId() string {
@@ -10676,7 +11091,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10688,7 +11103,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10701,7 +11116,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Webhook) GetId() string {
@@ -10790,7 +11205,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10802,7 +11217,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10815,7 +11230,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -10835,7 +11250,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10847,7 +11262,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10860,7 +11275,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -10903,7 +11318,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10915,7 +11330,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10928,7 +11343,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Notice) GetId() string {
@@ -11058,7 +11473,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11070,7 +11485,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11083,7 +11498,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -11142,7 +11557,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11154,7 +11569,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11167,7 +11582,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -11226,7 +11641,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11238,7 +11653,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11251,7 +11666,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Case) GetTenant() string {
@@ -11402,7 +11817,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11414,7 +11829,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11427,7 +11842,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Step) GetAction() string {
@@ -11525,7 +11940,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11537,7 +11952,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11550,7 +11965,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -11590,7 +12005,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11602,7 +12017,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11615,7 +12030,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *User) GetId() string {
@@ -11730,7 +12145,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11742,7 +12157,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11755,7 +12170,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Login) GetAuthn() string {
@@ -11814,7 +12229,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11826,7 +12241,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11839,7 +12254,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Provider) GetTenant() string {
@@ -11937,7 +12352,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11949,7 +12364,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11962,7 +12377,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Group) GetName() string {
@@ -11991,7 +12406,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12003,7 +12418,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12016,7 +12431,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -12056,7 +12471,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12068,7 +12483,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12081,7 +12496,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Backup) GetTarget() string {
@@ -12145,7 +12560,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12157,7 +12572,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12170,7 +12585,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -12196,7 +12611,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12208,7 +12623,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12221,7 +12636,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -12243,7 +12658,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12255,7 +12670,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12268,7 +12683,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -12305,7 +12720,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12317,7 +12732,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12330,7 +12745,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -12370,7 +12785,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12382,7 +12797,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12395,7 +12810,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -12456,7 +12871,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12468,7 +12883,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12481,7 +12896,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -12500,7 +12915,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12512,7 +12927,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12525,7 +12940,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -12551,7 +12966,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12563,7 +12978,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12576,7 +12991,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Hold) GetTenant() string {
@@ -12639,7 +13054,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12651,7 +13066,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12664,7 +13079,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -12711,7 +13126,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12723,7 +13138,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12736,7 +13151,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Policy) GetTenant() string {
@@ -12843,7 +13258,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12855,7 +13270,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12868,7 +13283,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Connector) GetName() string {
@@ -12910,7 +13325,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12922,7 +13337,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12935,7 +13350,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -12964,7 +13379,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12976,7 +13391,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12989,7 +13404,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -13031,7 +13446,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13043,7 +13458,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13056,7 +13471,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -13137,7 +13552,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13149,7 +13564,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13162,7 +13577,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -13221,7 +13636,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13233,7 +13648,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13246,7 +13661,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -13298,7 +13713,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13310,7 +13725,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13323,7 +13738,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Quota) GetTenant() string {
@@ -13374,7 +13789,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13386,7 +13801,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13399,7 +13814,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -13450,7 +13865,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13462,7 +13877,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13475,7 +13890,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *List) GetTenant() string {
@@ -13566,7 +13981,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13578,7 +13993,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13591,7 +14006,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -13619,7 +14034,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13631,7 +14046,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13644,7 +14059,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -13678,7 +14093,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13690,7 +14105,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13703,7 +14118,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -13780,7 +14195,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13792,7 +14207,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13805,7 +14220,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Raised) GetSession() string {
@@ -13881,7 +14296,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13893,7 +14308,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13906,7 +14321,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -13948,7 +14363,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13960,7 +14375,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13973,7 +14388,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *ListVersion) GetId() string {
@@ -14149,7 +14564,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14161,7 +14576,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14174,7 +14589,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ListFile) GetName() string {
@@ -14224,7 +14639,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14236,7 +14651,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14249,7 +14664,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -14733,7 +15148,43 @@ const file_command_proto_rawDesc = "" +
 	"\vapproved_ns\x18\t \x01(\x03R\n" +
 	"approvedNs\">\n" +
 	"\tSetTariff\x121\n" +
-	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"\xe1\x01\n" +
+	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"?\n" +
+	"\rSuspendTenant\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
+	"\x06resume\x18\x02 \x01(\bR\x06resume\"i\n" +
+	"\x13RequestTenantAction\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12:\n" +
+	"\arequest\x18\x02 \x01(\v2 .gatehouse.command.TenantRequestR\arequest\"a\n" +
+	"\x13SettleTenantRequest\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
+	"\arequest\x18\x02 \x01(\tR\arequest\x12\x18\n" +
+	"\aapprove\x18\x03 \x01(\bR\aapprove\"\xbb\x02\n" +
+	"\rTenantRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06action\x18\x02 \x01(\tR\x06action\x12\x1e\n" +
+	"\n" +
+	"recipients\x18\x03 \x03(\tR\n" +
+	"recipients\x12\x12\n" +
+	"\x04home\x18\x04 \x01(\tR\x04home\x12(\n" +
+	"\x02by\x18\x05 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
+	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x129\n" +
+	"\vapproved_by\x18\a \x01(\v2\x18.gatehouse.command.ActorR\n" +
+	"approvedBy\x12\x1f\n" +
+	"\vapproved_ns\x18\b \x01(\x03R\n" +
+	"approvedNs\x12\x19\n" +
+	"\buntil_ns\x18\t \x01(\x03R\auntilNs\x12\x18\n" +
+	"\achecked\x18\n" +
+	" \x01(\tR\achecked\"\x97\x02\n" +
+	"\x0eTenantDeletion\x12\x13\n" +
+	"\x05at_ns\x18\x01 \x01(\x03R\x04atNs\x12;\n" +
+	"\frequested_by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\vrequestedBy\x129\n" +
+	"\vapproved_by\x18\x03 \x01(\v2\x18.gatehouse.command.ActorR\n" +
+	"approvedBy\x12\x14\n" +
+	"\x05table\x18\x04 \x01(\tR\x05table\x12\x12\n" +
+	"\x04from\x18\x05 \x01(\fR\x04from\x12\x1b\n" +
+	"\tpurged_ns\x18\x06 \x01(\x03R\bpurgedNs\x12\x16\n" +
+	"\x06purged\x18\a \x01(\x04R\x06purged\x12\x19\n" +
+	"\bfinal_ns\x18\b \x01(\x03R\afinalNs\"\xe1\x01\n" +
 	"\x06Tariff\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12!\n" +
 	"\fcompute_hour\x18\x02 \x01(\x04R\vcomputeHour\x12(\n" +
@@ -14890,7 +15341,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xa5\x03\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xc8\x04\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -14903,7 +15354,10 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"connectors\x18A \x03(\v2#.gatehouse.command.ConnectorSecretsR\n" +
 	"connectors\x121\n" +
-	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\x125\n" +
+	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\x12\"\n" +
+	"\fsuspended_ns\x18\xb2\x01 \x01(\x03R\vsuspendedNs\x12=\n" +
+	"\brequests\x18\xb3\x01 \x03(\v2 .gatehouse.command.TenantRequestR\brequests\x12>\n" +
+	"\bdeletion\x18\xb4\x01 \x01(\v2!.gatehouse.command.TenantDeletionR\bdeletion\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
 	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\xa6\x03\n" +
 	"\x06Client\x12\x0e\n" +
@@ -15585,7 +16039,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xeb\x1b\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\x95\x1d\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -15686,7 +16140,10 @@ const file_command_proto_rawDesc = "" +
 	"\x06ATTEND\x10\xbb\x01\x1a\x0e\x88\xb5\x18\x05\x92\xb5\x18\x06Attend\x12\x1f\n" +
 	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12\"\n" +
 	"\n" +
-	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12\"\n" +
+	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12.\n" +
+	"\x0eSUSPEND_TENANT\x10\xd7\x01\x1a\x19\x88\xb5\x18\x05\x92\xb5\x18\rSuspendTenant\x98\xb5\x18\x01\x12;\n" +
+	"\x15REQUEST_TENANT_ACTION\x10\xd8\x01\x1a\x1f\x88\xb5\x18\x05\x92\xb5\x18\x13RequestTenantAction\x98\xb5\x18\x01\x12;\n" +
+	"\x15SETTLE_TENANT_REQUEST\x10\xd9\x01\x1a\x1f\x88\xb5\x18\x05\x92\xb5\x18\x13SettleTenantRequest\x98\xb5\x18\x01\x12\"\n" +
 	"\n" +
 	"ISSUE_LINK\x10\xb6\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tIssueLink\x12$\n" +
 	"\vREDEEM_LINK\x10\xb7\x01\x1a\x12\x88\xb5\x18\x05\x92\xb5\x18\n" +
@@ -15722,7 +16179,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 189)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 194)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -15799,283 +16256,295 @@ var file_command_proto_goTypes = []any{
 	(*SettleTrust)(nil),                   // 72: gatehouse.command.SettleTrust
 	(*TrustVersion)(nil),                  // 73: gatehouse.command.TrustVersion
 	(*SetTariff)(nil),                     // 74: gatehouse.command.SetTariff
-	(*Tariff)(nil),                        // 75: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 76: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 77: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 78: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 79: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 80: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 81: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 82: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 83: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 84: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 85: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 86: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 87: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 88: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 89: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 90: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 91: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 92: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 93: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 94: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 95: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 96: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 97: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 98: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 99: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 100: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 101: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 102: gatehouse.command.Tenant
-	(*Client)(nil),                        // 103: gatehouse.command.Client
-	(*Issuer)(nil),                        // 104: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 105: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 106: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 107: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 108: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 109: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 110: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 111: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 112: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 113: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 114: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 115: gatehouse.command.Session
-	(*Evidence)(nil),                      // 116: gatehouse.command.Evidence
-	(*Result)(nil),                        // 117: gatehouse.command.Result
-	(*Template)(nil),                      // 118: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 119: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 120: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 121: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 122: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 123: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 124: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 125: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 126: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 127: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 128: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 129: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 130: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 131: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 132: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 133: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 134: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 135: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 136: gatehouse.command.Replay
-	(*Head)(nil),                          // 137: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 138: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 139: gatehouse.command.Authority
-	(*Ring)(nil),                          // 140: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 141: gatehouse.command.Invitation
-	(*Member)(nil),                        // 142: gatehouse.command.Member
-	(*Webhook)(nil),                       // 143: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 144: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 145: gatehouse.command.Secret
-	(*Notice)(nil),                        // 146: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 147: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 148: gatehouse.command.Triage
-	(*Case)(nil),                          // 149: gatehouse.command.Case
-	(*Step)(nil),                          // 150: gatehouse.command.Step
-	(*Desk)(nil),                          // 151: gatehouse.command.Desk
-	(*User)(nil),                          // 152: gatehouse.command.User
-	(*Login)(nil),                         // 153: gatehouse.command.Login
-	(*Provider)(nil),                      // 154: gatehouse.command.Provider
-	(*Group)(nil),                         // 155: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 156: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 157: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 158: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 159: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 160: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 161: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 162: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 163: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 164: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 165: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 166: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 167: gatehouse.command.Policy
-	(*Connector)(nil),                     // 168: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 169: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 170: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 171: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 172: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 173: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 174: gatehouse.command.Quota
-	(*Usage)(nil),                         // 175: gatehouse.command.Usage
-	(*List)(nil),                          // 176: gatehouse.command.List
-	(*ListContent)(nil),                   // 177: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 178: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 179: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 180: gatehouse.command.Raised
-	(*Identity)(nil),                      // 181: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 182: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 183: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 184: gatehouse.command.Judgement
-	nil,                                   // 185: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 186: gatehouse.command.Event.FactsEntry
-	nil,                                   // 187: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 188: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 189: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 190: google.protobuf.EnumValueOptions
+	(*SuspendTenant)(nil),                 // 75: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 76: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 77: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 78: gatehouse.command.TenantRequest
+	(*TenantDeletion)(nil),                // 79: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 80: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 81: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 82: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 83: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 84: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 85: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 86: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 87: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 88: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 89: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 90: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 91: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 92: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 93: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 94: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 95: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 96: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 97: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 98: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 99: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 100: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 101: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 102: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 103: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 104: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 105: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 106: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 107: gatehouse.command.Tenant
+	(*Client)(nil),                        // 108: gatehouse.command.Client
+	(*Issuer)(nil),                        // 109: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 110: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 111: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 112: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 113: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 114: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 115: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 116: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 117: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 118: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 119: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 120: gatehouse.command.Session
+	(*Evidence)(nil),                      // 121: gatehouse.command.Evidence
+	(*Result)(nil),                        // 122: gatehouse.command.Result
+	(*Template)(nil),                      // 123: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 124: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 125: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 126: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 127: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 128: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 129: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 130: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 131: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 132: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 133: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 134: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 135: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 136: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 137: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 138: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 139: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 140: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 141: gatehouse.command.Replay
+	(*Head)(nil),                          // 142: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 143: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 144: gatehouse.command.Authority
+	(*Ring)(nil),                          // 145: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 146: gatehouse.command.Invitation
+	(*Member)(nil),                        // 147: gatehouse.command.Member
+	(*Webhook)(nil),                       // 148: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 149: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 150: gatehouse.command.Secret
+	(*Notice)(nil),                        // 151: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 152: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 153: gatehouse.command.Triage
+	(*Case)(nil),                          // 154: gatehouse.command.Case
+	(*Step)(nil),                          // 155: gatehouse.command.Step
+	(*Desk)(nil),                          // 156: gatehouse.command.Desk
+	(*User)(nil),                          // 157: gatehouse.command.User
+	(*Login)(nil),                         // 158: gatehouse.command.Login
+	(*Provider)(nil),                      // 159: gatehouse.command.Provider
+	(*Group)(nil),                         // 160: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 161: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 162: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 163: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 164: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 165: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 166: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 167: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 168: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 169: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 170: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 171: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 172: gatehouse.command.Policy
+	(*Connector)(nil),                     // 173: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 174: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 175: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 176: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 177: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 178: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 179: gatehouse.command.Quota
+	(*Usage)(nil),                         // 180: gatehouse.command.Usage
+	(*List)(nil),                          // 181: gatehouse.command.List
+	(*ListContent)(nil),                   // 182: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 183: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 184: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 185: gatehouse.command.Raised
+	(*Identity)(nil),                      // 186: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 187: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 188: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 189: gatehouse.command.Judgement
+	nil,                                   // 190: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 191: gatehouse.command.Event.FactsEntry
+	nil,                                   // 192: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 193: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 194: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 195: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	185, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	186, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	125, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	102, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	103, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	102, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	103, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	103, // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	115, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	105, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	116, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	190, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	191, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	130, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	107, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	108, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	107, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	108, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	108, // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	120, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	110, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	121, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	16,  // 15: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	116, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	187, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	117, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	118, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	148, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	121, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	192, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	122, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	123, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	153, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	24,  // 21: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	22,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	80,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	82,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	188, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	85,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	87,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	193, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	24,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	82,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	87,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	24,  // 28: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	148, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	80,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	189, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	153, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	85,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	194, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	37,  // 32: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	135, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	105, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	118, // 35: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	138, // 36: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	139, // 37: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	140, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	110, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	123, // 35: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	143, // 36: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	144, // 37: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	48,  // 38: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	140, // 39: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	141, // 40: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	142, // 41: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	143, // 42: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	145, // 39: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	146, // 40: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	147, // 41: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	148, // 42: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	60,  // 43: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	152, // 44: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	153, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	157, // 44: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	158, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	65,  // 46: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	154, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	167, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	174, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	159, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	172, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	179, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	73,  // 50: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	105, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	110, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 52: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	2,   // 53: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	75,  // 54: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	182, // 55: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	105, // 56: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	178, // 57: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 58: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	80,  // 59: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	184, // 60: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	180, // 61: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	180, // 62: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	148, // 63: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	86,  // 64: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	87,  // 65: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	86,  // 66: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	180, // 67: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	24,  // 68: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	148, // 69: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	91,  // 70: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	24,  // 71: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	148, // 72: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	105, // 73: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	180, // 74: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	106, // 75: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	95,  // 76: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	100, // 77: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	136, // 78: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	169, // 79: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	75,  // 80: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	73,  // 81: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	73,  // 82: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	12,  // 83: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	104, // 84: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	104, // 85: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	107, // 86: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	108, // 87: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	109, // 88: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	109, // 89: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	116, // 90: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	110, // 91: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	16,  // 92: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	124, // 93: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	120, // 94: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	124, // 95: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	123, // 96: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	123, // 97: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	125, // 98: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	125, // 99: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 100: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	125, // 101: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	125, // 102: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	128, // 103: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	129, // 104: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	132, // 105: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	132, // 106: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	132, // 107: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 108: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	145, // 109: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	143, // 110: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	148, // 111: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 112: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	150, // 113: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	116, // 114: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	150, // 115: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 116: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	104, // 117: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	155, // 118: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	157, // 119: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	158, // 120: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	160, // 121: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	160, // 122: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	160, // 123: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 124: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 125: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	165, // 126: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 127: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 128: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	144, // 129: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	168, // 130: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	145, // 131: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 132: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 133: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	173, // 134: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	172, // 135: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 136: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	182, // 137: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	182, // 138: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	182, // 139: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	179, // 140: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	178, // 141: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	173, // 142: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	177, // 143: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	148, // 144: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	183, // 145: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 146: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 147: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	178, // 148: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 149: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	173, // 150: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	190, // 151: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	190, // 152: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	190, // 153: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	154, // [154:154] is the sub-list for method output_type
-	154, // [154:154] is the sub-list for method input_type
-	154, // [154:154] is the sub-list for extension type_name
-	151, // [151:154] is the sub-list for extension extendee
-	0,   // [0:151] is the sub-list for field type_name
+	80,  // 54: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	78,  // 55: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 56: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 57: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	2,   // 58: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 59: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	187, // 60: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	110, // 61: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	183, // 62: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 63: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	85,  // 64: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	189, // 65: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	185, // 66: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	185, // 67: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	153, // 68: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	91,  // 69: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	92,  // 70: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	91,  // 71: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	185, // 72: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	24,  // 73: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	153, // 74: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	96,  // 75: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	24,  // 76: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	153, // 77: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	110, // 78: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	185, // 79: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	111, // 80: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	100, // 81: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	105, // 82: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	141, // 83: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	174, // 84: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	80,  // 85: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	78,  // 86: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	79,  // 87: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	73,  // 88: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	73,  // 89: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	12,  // 90: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	109, // 91: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	109, // 92: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	112, // 93: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	113, // 94: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	114, // 95: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	114, // 96: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	121, // 97: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	115, // 98: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	16,  // 99: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	129, // 100: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	125, // 101: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	129, // 102: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	128, // 103: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	128, // 104: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	130, // 105: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	130, // 106: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 107: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	130, // 108: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	130, // 109: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	133, // 110: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	134, // 111: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	137, // 112: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	137, // 113: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	137, // 114: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 115: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	150, // 116: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	148, // 117: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	153, // 118: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 119: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	155, // 120: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	121, // 121: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	155, // 122: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 123: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	109, // 124: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	160, // 125: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	162, // 126: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	163, // 127: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	165, // 128: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	165, // 129: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	165, // 130: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 131: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 132: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	170, // 133: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 134: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 135: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	149, // 136: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	173, // 137: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	150, // 138: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 139: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 140: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	178, // 141: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	177, // 142: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 143: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	187, // 144: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	187, // 145: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	187, // 146: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	184, // 147: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	183, // 148: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	178, // 149: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	182, // 150: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	153, // 151: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	188, // 152: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 153: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 154: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	183, // 155: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 156: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	178, // 157: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	195, // 158: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	195, // 159: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	195, // 160: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	161, // [161:161] is the sub-list for method output_type
+	161, // [161:161] is the sub-list for method input_type
+	161, // [161:161] is the sub-list for extension type_name
+	158, // [158:161] is the sub-list for extension extendee
+	0,   // [0:158] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -16090,7 +16559,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   189,
+			NumMessages:   194,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -60,6 +60,9 @@ func (a *applier) run(payload proto.Message) error {
 		a.rowBudget = math.MaxInt
 	}
 	a.corrected = a.isVersionActive(sinceRuleFixes)
+	if err := a.checkTenantStatus(); err != nil {
+		return err
+	}
 	if err := a.dispatch(payload); err != nil {
 		return err
 	}
@@ -222,6 +225,12 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setQuota(p.Quota)
 	case *command.SetTariff:
 		return a.setTariff(p.Tariff)
+	case *command.SuspendTenant:
+		return a.suspendTenant(p)
+	case *command.RequestTenantAction:
+		return a.requestTenantAction(p)
+	case *command.SettleTenantRequest:
+		return a.settleTenantRequest(p)
 	case *command.ProposeTrust:
 		return a.proposeTrust(p)
 	case *command.SettleTrust:
@@ -426,7 +435,7 @@ func (a *applier) encodeLeaf(log string, seq uint64, mono int64, e *command.Even
 // recordRefusal logs the refusal of the command instead of its events.
 func (a *applier) recordRefusal(code Refusal) error {
 	log := a.logName()
-	if a.Tenant != "" && a.get(tenants, key(a.Tenant)) == nil {
+	if a.Tenant != "" && (a.get(tenants, key(a.Tenant)) == nil || isTenantDeleted(a, a.Tenant)) {
 		log = audit.System
 	}
 	if a.get(meta, metaFound) == nil {

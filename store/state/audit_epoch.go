@@ -151,7 +151,7 @@ func (v *View) Epoch() uint64 { return metaUint64(v, metaEpoch) }
 // Logs returns the names of the system log and the tenants' logs in the current epoch.
 func (v *View) Logs() ([]string, error) {
 	logs := []string{audit.System}
-	all, err := v.Tenants()
+	all, err := v.TenantRecords() // a deleted tenant's log stays
 	for _, t := range all {
 		logs = append(logs, t.Id)
 	}

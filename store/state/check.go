@@ -67,7 +67,8 @@ type checker struct {
 	findings    []Finding
 	segments    *segment.Store
 	decodeLeaf  func([]byte) (*audit.Leaf, error)
-	logged      map[string]sessionEvents // what the current tenant's audit log records about each session
+	logged      map[string]sessionEvents           // what the current tenant's audit log records about each session
+	deleted     map[string]*command.TenantDeletion // by tenant
 }
 
 // sessionEvents is the set of events that the audit log has for a session.
@@ -96,6 +97,7 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 	if c.get(meta, metaFound) == nil {
 		return c.checkEmpty()
 	}
+	c.findDeletedTenants()
 	if err := c.checkRowOwners(); err != nil {
 		return err
 	}
@@ -211,6 +213,9 @@ func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) erro
 			return err
 		}
 	}
+	if c.deleted[id] != nil {
+		return c.checkDeletedTenant(id)
+	}
 	for _, do := range []func(string) error{c.checkClients, c.checkSubjects, c.checkReferences, c.checkSessions, c.checkSubjectIndex, c.checkMetadata,
 		c.checkLinks, c.checkResults, c.checkTemplates, c.checkEnrolments, c.checkApplicants, c.checkRemovals, c.checkBlocklist,
 		c.checkOpenings, c.checkWebhooks, c.checkBacklogs,
@@ -244,7 +249,7 @@ func (c *checker) expect(ok bool, kind, where, what string, args ...any) error {
 // eachRow calls do for every row of a table under a prefix.
 func (c *checker) eachRow(t table, prefix []byte, do func(k, v []byte) error) (err error) {
 	c.scan(t, prefix, nil, func(k, v []byte) bool {
-		if err = c.ctx.Err(); err == nil {
+		if err = c.ctx.Err(); err == nil && !c.isLeftOver(t, k, v) {
 			err = do(k, v)
 		}
 		c.advanceProgress(1)

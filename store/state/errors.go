@@ -83,6 +83,10 @@ const (
 	OwnChange          Refusal = "own_change"     // another person must approve the change
 	OverQuota          Refusal = "over_quota"
 	OverReserved       Refusal = "over_reserved" // too large a share of the workers is reserved
+	TenantSuspended    Refusal = "tenant_suspended"
+	NotSuspended       Refusal = "not_suspended"   // only a suspended tenant can be deleted
+	PlatformTenant     Refusal = "platform_tenant" // the tenant holds the platform administrators
+	UnderRetention     Refusal = "under_retention" // a person's retention period has not ended
 	NoList             Refusal = "no_list"
 	ScreenAgain        Refusal = "screen_again" // a list has changed since the name was screened
 	ListChanged        Refusal = "list_changed" // the list has changed since the proposer read it

@@ -127,6 +127,9 @@ func (a *applier) pruneRemovals() (err error) {
 	a.scan(tenants, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	left := maxDeletedRows
 	for _, tenant := range all {
+		if isTenantDeleted(a, tenant) {
+			continue
+		}
 		var old [][]byte
 		a.scan(removals, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
 			if _, ok := parseKeyNumber(k, len(tenant)+1+8); !ok {

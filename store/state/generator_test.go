@@ -48,6 +48,7 @@ type generator struct {
 	members    cast
 	unrepaired bool   // that copy is from before the upgrade
 	noRestore  bool   // replaying the log alone must give the state
+	deletes    bool   // the run ends with the deletion of ten_a
 	backup     string // a copy of the state's file that a restore can go back to
 }
 
@@ -341,6 +342,10 @@ func (g *generator) run() {
 		g.moves(movesPerRun)
 		g.verifyEventIDs()
 	}
+	if g.deletes {
+		g.deleteTenant()
+		return
+	}
 	g.windDown()
 }
 
@@ -359,13 +364,16 @@ func TestGenerator(t *testing.T) {
 			for n := seeds.Add(1) - 1; n < runs && failures.Load() < 10; n = seeds.Add(1) - 1 {
 				t.Run(fmt.Sprint("seed ", *generatorSeed+n), func(t *testing.T) {
 					g := newGenerator(t, *generatorSeed+n)
+					g.deletes = (*generatorSeed+n)%4 == 3 && (n > 0 || runs == 1)
 					if err := play(g.run); err != nil {
 						failures.Add(1)
 						t.Errorf("tenant %q, budget %d: %v", g.kind, g.budget, err)
 					} else if n == 0 && runs > 1 {
 						must(t, play(g.sealSegment))
-					} else if n < 4 && g.kind == "" {
-						must(t, play(g.assignOpenCase))
+					} else if n == 1 {
+						fresh := newGenerator(t, 0)
+						fresh.kind, fresh.accepted = "", g.accepted
+						must(t, play(func() { fresh.found(command.Version); fresh.assignOpenCase() }))
 					}
 					steps.Add(uint64(g.steps))
 					mu.Lock()

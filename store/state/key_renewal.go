@@ -109,6 +109,11 @@ func (a *applier) startShardRotation(r *command.Renewal) error {
 		if n += len(s.Shards); n > MaxShards || len(s.Shards) != len(s.Epochs) || a.get(tenants, key(s.Tenant)) == nil {
 			return refuse(Malformed)
 		}
+		if isTenantDeleted(a, s.Tenant) { // all its keys are destroyed, so it has no shards to rotate
+			if n++; len(s.Shards) > 0 {
+				return refuse(Malformed)
+			}
+		}
 		for i, shard := range s.Shards {
 			if s.Epochs[i] <= max(1, shardEpoch(a, s.Tenant, shard)) {
 				return refuse(Malformed)
@@ -148,7 +153,7 @@ func (a *applier) lastCoveredErasure() (until uint64, err error) {
 			epoch = shardEpoch(a, e.tenant, shard)
 			epochs[at] = epoch
 		}
-		if e.epoch >= epoch || n == maxErasuresScanned || isStillDeleting(a, e) {
+		if e.epoch >= epoch && !isTenantDeleted(a, e.tenant) || n == maxErasuresScanned || isStillDeleting(a, e) {
 			until = e.index - 1
 			return false
 		}
@@ -204,7 +209,7 @@ func (a *applier) rewrapSubjects(p *command.RewrapSubjects) error {
 }
 
 // endShardRotation records that the active key-ring no longer holds the old erasure keys of the rotated
-// shards.
+// shards, nor any key of the tenants that were deleted when the rotation began.
 func (a *applier) endShardRotation(p *command.EndRenewal) error {
 	r, err := a.loadShardRotation(p.Renewal)
 	if err != nil {
@@ -313,6 +318,9 @@ func (a *applier) finishErasure(k []byte, n uint64) error {
 		return err
 	}
 	a.del(erasures, k)
+	if e.subject == "" {
+		return a.finishTenantDeletion(e.tenant)
+	}
 	_, err = a.appendEvent(e.tenant, &command.Event{Id: a.deriveEventID(finalErasureEventBase + n), Action: string(audit.SubjectEraseFinalise),
 		ObjectType: "subject", ObjectId: e.subject, Subject: e.subject, Result: string(audit.OK)})
 	return err

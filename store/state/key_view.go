@@ -27,9 +27,11 @@ func lastRotatedErasure(r *tableReader) (until uint64) {
 }
 
 // ShardsToRotate returns the shards whose erasure keys can still decrypt an erased subject, with the epochs
-// to retire. It covers the oldest erasures, and also returns the time of the first.
+// to retire. It covers the oldest erasures, and also returns the time of the first. A deleted tenant is
+// returned without shards, because all its keys are destroyed.
 func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) {
 	of, at, n := map[string]*command.Shards{}, map[string]int{}, 0
+	deleted := map[string]bool{}
 	v.scan(erasures, nil, []byte(uint64Key(lastRotatedErasure(v.tableReader)+1)), func(k, row []byte) bool {
 		var e pendingErasure
 		if e, err = decodeErasure(k, row); err != nil || isStillDeleting(v, e) {
@@ -42,6 +44,10 @@ func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) 
 		if s == nil {
 			s = &command.Shards{Tenant: e.tenant}
 			of[e.tenant], all = s, append(all, s)
+			deleted[e.tenant] = isTenantDeleted(v, e.tenant)
+		}
+		if n++; deleted[e.tenant] {
+			return n < maxErasuresScanned && len(at)+len(deleted) < MaxShards
 		}
 		shard := keys.Shard(e.subject)
 		i, known := at[e.tenant+string([]byte{0, shard})]
@@ -51,8 +57,7 @@ func (v *View) ShardsToRotate() (all []*command.Shards, since int64, err error) 
 			s.Shards, s.Epochs = append(s.Shards, shard), append(s.Epochs, 0)
 		}
 		s.Epochs[i] = max(s.Epochs[i], e.epoch)
-		n++
-		return n < maxErasuresScanned && len(at) < MaxShards
+		return n < maxErasuresScanned && len(at)+len(deleted) < MaxShards
 	})
 	return all, since, err
 }

@@ -52,6 +52,9 @@ func templateProgress(r scanner) (total *TemplateProgress, byTenant []*TemplateP
 		return total, nil, nil
 	}
 	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		if isTenantDeleted(r, string(k)) {
+			return true
+		}
 		var p *TemplateProgress
 		if p, err = tenantProgress(r, m, string(k), models.Stage == StagePromoted); err != nil {
 			return false

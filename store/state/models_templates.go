@@ -159,7 +159,7 @@ func (a *applier) sweepTemplates() error {
 	var ids []string
 	looked := 0
 	flush := func() {
-		if err == nil && len(ids) > 0 {
+		if err == nil && len(ids) > 0 && !isTenantDeleted(a, tenant) {
 			err = visit(m, tenant, ids)
 		}
 		ids = nil

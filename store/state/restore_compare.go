@@ -73,7 +73,7 @@ func (h *restoreMerger) reportCluster() error {
 	var err error
 	for _, r := range []*tableReader{h.rows, h.newestRows} {
 		r.scan(meta, nil, nil, func(k, _ []byte) bool {
-			if !isRolledBack(k) && !bytes.Equal(h.rows.get(meta, k), h.newestRows.get(meta, k)) {
+			if !isRolledBack(k) && !isTenantDeleted(h.newestRows, metaKeyTenant(k)) && !bytes.Equal(h.rows.get(meta, k), h.newestRows.get(meta, k)) {
 				err = errors.Join(err, h.reportMeta(k))
 			}
 			return true

@@ -70,7 +70,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	s.index, s.term = newest.index, newest.term
 	s.version.Store(0) // mergeMeta may raise it
 	for _, do := range []func() error{
-		h.reportCluster, h.reportSubjects,
+		h.dropDeletedTenants, h.reportCluster, h.reportSubjects,
 		h.mergeTrust, h.mergeClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
@@ -90,7 +90,7 @@ func (h *restoreMerger) checkSameHistory() (err error) {
 	undone := fmt.Errorf("%w: an earlier restore has undone that time; choose a time up to that restore's target, or after that restore", ErrUnusable)
 	for _, t := range []table{users, subjects} {
 		h.rows.scan(t, nil, nil, func(k, _ []byte) bool {
-			if h.newestRows.get(t, k) == nil && (t == users || !h.isTransientSubject(k)) {
+			if h.newestRows.get(t, k) == nil && (t == users || !h.isTransientSubject(k)) && !isTenantDeleted(h.newestRows, firstPart(k)) {
 				err = undone
 			}
 			return err == nil
@@ -224,7 +224,7 @@ func (h *restoreMerger) mergeErasures() error {
 	}
 	return h.eachRestoredRow(erasures, func(k, v []byte) error {
 		e, err := decodeErasure(k, v)
-		if err != nil {
+		if err != nil || isTenantDeleted(h.newestRows, e.tenant) {
 			return err
 		}
 		a := h.newApplier(e.tenant)

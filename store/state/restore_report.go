@@ -36,6 +36,7 @@ const (
 	holdRestored
 	holdExpired
 	holdKept
+	tenantDeleted
 	subjectErased
 	subjectExpired
 	picturesDeleted
@@ -78,6 +79,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	holdRestored:     {name: "hold_restored"},
 	holdExpired:      {name: "hold_expired"},
 	holdKept:         {name: "hold_kept"},
+	tenantDeleted:    {name: "tenant_deleted"},
 	subjectErased:    {"subject_erased", "subjects stay erased"},
 	subjectExpired:   {"subject_deleted_by_retention", "subjects stay deleted by retention"},
 	picturesDeleted:  {"pictures_deleted", "sessions may lack pictures"},

@@ -37,7 +37,7 @@ func (v *View) SupportsTickets() bool { return v.Version() >= sinceTickets }
 // TenantOfSession returns the tenant that has a session, or "". A link names no tenant, so that it stays short.
 func (v *View) TenantOfSession(session string) (tenant string) {
 	v.scan(tenants, nil, nil, func(k, _ []byte) bool {
-		if v.get(sessions, key(string(k), session)) != nil {
+		if v.get(sessions, key(string(k), session)) != nil && !isTenantDeleted(v, string(k)) {
 			tenant = string(k)
 		}
 		return tenant == ""

@@ -39,6 +39,7 @@ func tickStages() []tickStage {
 		{"removals", (*applier).pruneRemovals, nil},
 		{"old_usage", (*applier).backfillUsage, backfill(metaUsage)},
 		{"old_erasures", (*applier).findOldErasures, backfill(metaErasureBackfill)},
+		{"tenants", (*applier).continueTenantDeletions, func(v *View, ns int64) bool { return len(tenantsBeingDeleted(v, ns)) > 0 }},
 		{"erasures", (*applier).finishErasures, hasErasuresToFinalise},
 		{"repair", (*applier).repairSessions, func(v *View, _ int64) bool { return isRepairPending(v) }},
 		{"templates", (*applier).sweepTemplates, isSweeping},

@@ -63,6 +63,10 @@ func (a *applier) runDeadlines() error {
 
 // runDeadline processes the n-th deadline of this entry.
 func (a *applier) runDeadline(row []byte, kind, tenant, id string, n uint64) error {
+	if isTenantDeleted(a, tenant) { // the purge may have removed the rows that it is about
+		a.del(deadlines, row)
+		return nil
+	}
 	switch kind { // these kinds may take several entries, and keep their row until they are done
 	case deadlineBacklogBatch:
 		more, err := a.runBacklogBatch(tenant, id)

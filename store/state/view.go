@@ -44,8 +44,13 @@ func (v *View) Version() uint64 { return metaUint64(v, metaVersion) }
 // Origin returns the permanent name of an audit log.
 func (v *View) Origin(log string) (string, error) { return logOrigin(v, log) }
 
+// Tenant returns a tenant. A deleted one is not found.
 func (v *View) Tenant(id string) (*command.Tenant, error) {
-	return load[command.Tenant](v, tenants, key(id))
+	t, err := v.TenantRecord(id)
+	if t.GetDeletion() != nil {
+		return nil, ErrNotFound
+	}
+	return t, err
 }
 
 func (v *View) Client(tenant, id string) (*command.Client, error) {
@@ -65,7 +70,7 @@ func (v *View) ClientByCertificate(hash [32]byte) (*command.Client, error) {
 
 func (v *View) clientByCredential(kind string, hash [32]byte) (*command.Client, error) {
 	k := v.get(credentials, key(kind, string(hash[:])))
-	if k == nil {
+	if k == nil || isTenantDeleted(v, firstPart(k)) {
 		return nil, ErrNotFound
 	}
 	return load[command.Client](v, clients, k)
@@ -130,28 +135,12 @@ func (v *View) Clients(tenant, after string, limit int) ([]*command.Client, erro
 
 // IsPlatformTenant reports whether a tenant has a client that may administer the cluster. Only the tenant
 // created at setup can, because administrators create others only in their own tenant.
-func (v *View) IsPlatformTenant(tenant string) (runs bool, err error) {
-	v.scan(clients, append(key(tenant), 0), nil, func(k, _ []byte) bool {
-		var c *command.Client
-		if c, err = load[command.Client](v, clients, k); err == nil {
-			runs = c.RevokedNs == 0 && slices.Contains(c.Roles, PlatformAdmin)
-		}
-		return err == nil && !runs
-	})
-	return runs, err
-}
+func (v *View) IsPlatformTenant(tenant string) (bool, error) { return isPlatformTenant(v, tenant) }
 
+// Tenants returns the tenants that are not deleted.
 func (v *View) Tenants() ([]*command.Tenant, error) {
-	var all []*command.Tenant
-	var err error
-	v.scan(tenants, nil, nil, func(k, _ []byte) bool {
-		var t *command.Tenant
-		if t, err = load[command.Tenant](v, tenants, k); err == nil {
-			all = append(all, t)
-		}
-		return err == nil
-	})
-	return all, err
+	all, err := v.TenantRecords()
+	return slices.DeleteFunc(all, func(t *command.Tenant) bool { return t.Deletion != nil }), err
 }
 
 // SubjectSessionIDs lists the sessions of a subject, up to limit.
@@ -174,6 +163,9 @@ func (v *View) sessionsInTable(t table) ([]*command.Session, error) {
 	var err error
 	v.scan(t, nil, nil, func(k, _ []byte) bool {
 		at := splitKey(k, 2)
+		if isTenantDeleted(v, at[0]) {
+			return true
+		}
 		var s *command.Session
 		if s, err = v.Session(at[0], at[1]); err != nil {
 			err = corruptRowError(t, k, err)

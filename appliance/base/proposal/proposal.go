@@ -282,6 +282,16 @@ func Refusal(r state.Refusal) error {
 		p := problem.New(problem.OverQuota, "your organisation has submitted as many verifications in the last minute as it may")
 		p.After = QuotaPause
 		return p
+	case state.TenantSuspended:
+		return problem.New(problem.TenantSuspended, "your organisation is suspended and takes no new work")
+	case state.NotSuspended:
+		return problem.New(problem.TenantInUse, "only a suspended tenant can be deleted").WithAdvice("suspend it first with 'gatehouse tenant suspend'")
+	case state.PlatformTenant:
+		return problem.New(problem.TenantInUse, "the tenant holds the platform administrators, so it can be neither suspended nor deleted").
+			WithAdvice("check the tenant's id with 'gatehouse tenant list'")
+	case state.UnderRetention:
+		return problem.New(problem.TenantInUse, "the tenant has people whose retention period has not ended").WithCause(RefusalError{r}).
+			WithAdvice("leave it suspended until retention has deleted them")
 	case state.OverReserved:
 		return problem.New(problem.ClusterState, "at most %d %% of the workers can be reserved, for all tenants together",
 			state.MaxReserved).WithAdvice("reserve less, or reduce another tenant's share")

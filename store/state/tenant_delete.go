@@ -1,0 +1,231 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// A tenant is deleted in four steps. Its row becomes a tombstone without a key, which ends all access. TICKs purge its
+// other rows. A row in erasures with an empty subject then has a renewal destroy its keys, and each node wipe its disk,
+// as for a person. The last step closes its audit log.
+
+// carryOutDeletion deletes a tenant whose deletion is approved, or stores how far the check has come.
+func (a *applier) carryOutDeletion(t *command.Tenant, r *command.TenantRequest) (err error) {
+	if r.Checked, err = a.checkDeletable(t, r.Checked); err != nil {
+		return err
+	}
+	if r.Checked != "" {
+		return a.store(tenants, key(t.Id), t)
+	}
+	e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.OK)}
+	describeTenantRequest(e, r)
+	addFact(e, "requested_by", r.By.GetId())
+	addFact(e, "approved_by", r.ApprovedBy.GetId())
+	if err := a.logInBothLogs(t.Id, e); err != nil {
+		return err
+	}
+	return a.buryTenant(t, &command.TenantDeletion{RequestedBy: r.By, ApprovedBy: r.ApprovedBy})
+}
+
+// logInBothLogs writes an event about a tenant, which the state derives itself, to its log and to the system log.
+func (a *applier) logInBothLogs(tenant string, e *command.Event) error {
+	e.ObjectType, e.ObjectId = "tenant", tenant
+	for _, log := range []string{tenant, audit.System} {
+		e.Id = a.deriveEventID(0)
+		if _, err := a.appendEvent(log, e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDeletable refuses the command unless the tenant may be deleted. Under retention periods every person must be
+// erased, which retention does by itself when the periods end. It looks at a bounded number of subjects after the given
+// one, and returns the last if there are more. What it has seen stays true: a suspended tenant gains no person.
+func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, err error) {
+	if err := a.refusePlatformTenant(t.Id); err != nil {
+		return "", err
+	}
+	if t.SuspendedNs == 0 {
+		return "", refuse(NotSuspended)
+	}
+	if _, held := a.keySuffixes(holds, tenantPrefix(t.Id), "", 0); held {
+		return "", refuse(OnHold)
+	}
+	r, err := loadRetention(a, t.Id)
+	if err != nil || r.Periods == nil || t.Test != "" {
+		return "", err
+	}
+	ids, more := a.keySuffixes(subjects, tenantPrefix(t.Id), after, maxRowsScanned)
+	for _, id := range ids {
+		u, err := load[command.Subject](a, subjects, key(t.Id, id))
+		if err != nil {
+			return "", err
+		}
+		if IsPerson(u) && !a.isErased(u) {
+			return "", refuse(UnderRetention)
+		}
+	}
+	if more {
+		last = ids[len(ids)-1]
+	}
+	return last, nil
+}
+
+// buryTenant replaces a tenant's row by its tombstone, after which TICKs and the key rotation do the rest.
+func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error {
+	d.AtNs, d.Table = a.ProposedAtNs, purgeOrder()[0].name()
+	a.del(retentions, key(t.Id)) // it would schedule new deadlines
+	a.del(quotas, key(t.Id))     // it reserves workers
+	a.answer.Id = t.Id           // notifies the galleries on all nodes
+	return a.store(tenants, key(t.Id),
+		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d})
+}
+
+// isTenantDeleted reports whether a tenant's row is a tombstone. The next use of a damaged row reports the damage.
+func isTenantDeleted(r reader, tenant string) bool {
+	if metaUint64(r, metaVersion) < sinceTenantLife {
+		return false
+	}
+	var t *command.Tenant
+	if a, ok := r.(*applier); ok {
+		t, _ = loadShared[command.Tenant](&a.tx, tenants, key(tenant))
+	} else {
+		t, _ = load[command.Tenant](r, tenants, key(tenant))
+	}
+	return t.GetDeletion() != nil
+}
+
+// tenantsBeingDeleted returns the tenants for whose deletion a TICK at time ns has work.
+func tenantsBeingDeleted(r scanner, ns int64) (ids []string) {
+	if metaUint64(r, metaVersion) < sinceTenantLife {
+		return nil
+	}
+	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		t, _ := load[command.Tenant](r, tenants, k) // the next use of the row reports the error
+		if (t.GetDeletion().GetTable() != "" || slices.ContainsFunc(t.GetRequests(), isDeletionApproved)) && !(task{tenants, k}).isParked(r, ns) {
+			ids = append(ids, string(k))
+		}
+		return true
+	})
+	return ids
+}
+
+// continueTenantDeletions works on one tenant per entry, which bounds the entry.
+func (a *applier) continueTenantDeletions() error {
+	ids := tenantsBeingDeleted(a, a.ProposedAtNs)
+	if len(ids) == 0 {
+		return nil
+	}
+	return a.runTask(task{tenants, key(ids[0])}, func() error {
+		t, err := load[command.Tenant](a, tenants, key(ids[0]))
+		if err != nil {
+			return err
+		}
+		if t.Deletion != nil {
+			return a.continuePurge(t)
+		}
+		r := t.Requests[slices.IndexFunc(t.Requests, isDeletionApproved)]
+		var refused refusalError
+		if err := a.carryOutDeletion(t, r); !errors.As(err, &refused) {
+			return err
+		}
+		e := &command.Event{Action: string(audit.TenantDelete), Result: string(audit.Refused), Reason: string(refused.code)}
+		describeTenantRequest(e, r)
+		dropTenantRequest(t, ActionDelete)
+		return errors.Join(a.logInBothLogs(t.Id, e), a.store(tenants, key(t.Id), t))
+	})
+}
+
+// continuePurge deletes more rows of a deleted tenant. After the last one it queues the destruction of its keys, so that
+// the wipe that follows covers all rows.
+func (a *applier) continuePurge(t *command.Tenant) error {
+	d := t.Deletion
+	var err error
+	if d.Table, d.From, err = a.purgeTenantRows(t.Id, d.Table, d.From); err != nil {
+		return err
+	}
+	if d.Table == "" {
+		d.PurgedNs, d.Purged = a.ProposedAtNs, a.entry.Index
+		a.put(erasures, tenantErasureKey(t), encodeEpoch(1, a.ProposedAtNs))
+	}
+	return a.store(tenants, key(t.Id), t)
+}
+
+// tenantErasureKey returns the key of the erasure of a whole tenant, which has no subject.
+func tenantErasureKey(t *command.Tenant) []byte { return key(uint64Key(t.Deletion.Purged)+t.Id, "") }
+
+// finishTenantDeletion records that no member has anything left of a tenant. It is the last event of the tenant's log.
+func (a *applier) finishTenantDeletion(tenant string) error {
+	t, err := load[command.Tenant](a, tenants, key(tenant))
+	if err != nil || t.Deletion == nil {
+		return corruptRowError(tenants, key(tenant), errors.Join(err, ErrNotFound))
+	}
+	t.Deletion.FinalNs = a.ProposedAtNs
+	if err := a.logInBothLogs(tenant, &command.Event{Action: string(audit.TenantDeleteFinalise), Result: string(audit.OK)}); err != nil {
+		return err
+	}
+	return a.store(tenants, key(tenant), t)
+}
+
+// purgeOrder returns the tables from which a deleted tenant's rows are removed. Its own row, its audit logs and its
+// pending erasures stay. The tables that are read across all tenants come first, before the rows that they refer to.
+// Deadlines come last, because an erasure counts as unfinished while it has one.
+func purgeOrder() []table {
+	all := []table{credentials, jobs, simulatedReviews, outbox, abandonedEvents, webhooks, logins, blobs}
+	for _, t := range tenantTables() {
+		if t != tenants && t != erasures && t != deadlines && tableOwnership[t] != ownedByLog && !slices.Contains(all, t) {
+			all = append(all, t)
+		}
+	}
+	return append(all, deadlines)
+}
+
+// rowsPerBlob is what a blob costs of an entry's row budget, because each node must also remove its file.
+const rowsPerBlob = 4
+
+// purgeTenantRows deletes a tenant's rows in purgeOrder within the entry's row budget, starting in the named table at
+// the key from. It returns where to go on, or "" at the end.
+func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []byte, error) {
+	order := purgeOrder()
+	first := slices.IndexFunc(order, func(t table) bool { return t.name() == name })
+	if first < 0 {
+		return "", nil, corruptRowError(tenants, key(tenant), ErrNotFound)
+	}
+	passed := 0
+	for _, t := range order[first:] {
+		var next []byte
+		var doomed [][]byte
+		scanTenantRows(a, t, tenant, from, func(k, _ []byte, own bool) bool {
+			switch {
+			case a.rowBudget <= 0 || passed == maxDeletedRows:
+				next = bytes.Clone(k)
+			case !own:
+				passed++
+			case t == blobs:
+				a.rowBudget, doomed = max(0, a.rowBudget-rowsPerBlob), append(doomed, bytes.Clone(k))
+			default:
+				a.rowBudget, doomed = a.rowBudget-1, append(doomed, bytes.Clone(k))
+			}
+			return next == nil
+		})
+		for _, k := range doomed {
+			a.purgeRow(t, k)
+		}
+		if next != nil {
+			return t.name(), next, nil
+		}
+		from = nil
+	}
+	return "", nil, nil
+}
+
+func (a *applier) purgeRow(t table, k []byte) {
+	if a.del(t, k); t == blobs {
+		a.answer.Blobs = append(a.answer.Blobs, string(k))
+	}
+}

@@ -1,0 +1,160 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"gatehouse/store/command"
+)
+
+// TenantRecord is like Tenant, but also returns the tombstone of a deleted tenant, which has Deletion set.
+func (v *View) TenantRecord(id string) (*command.Tenant, error) {
+	return load[command.Tenant](v, tenants, key(id))
+}
+
+// TenantRecords is like Tenants, but includes the tombstones.
+func (v *View) TenantRecords() (all []*command.Tenant, err error) {
+	err = eachRow(v.tableReader, tenants, func(_ []byte, t *command.Tenant) error { all = append(all, t); return nil })
+	return all, err
+}
+
+// IsTenantDeleted reports whether the id is that of a deleted tenant.
+func (v *View) IsTenantDeleted(id string) bool { return isTenantDeleted(v, id) }
+
+// DeletionBlockers counts what keeps a tenant from being deleted.
+type DeletionBlockers struct {
+	Holds         int
+	OpenEndedHold bool  // a hold has no end date
+	HoldsUntilNs  int64 // the latest end date of a hold
+	People        int   // whose retention period runs, or has not begun
+	Customers     int   // those of them whose relationship is active, so that their period has no end yet
+	RetainedNs    int64 // the latest end of a retention period
+}
+
+// CountDeletionBlockers adds a bounded number of a tenant's subjects after the given id to b. next is the cursor for
+// the next call, or empty at the end.
+func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *DeletionBlockers) (next string, err error) {
+	r, err := loadRetention(v, t.Id)
+	if err != nil {
+		return "", err
+	}
+	retains := r.Periods != nil && t.Test == ""
+	if !retains && v.lastKey(holds, t.Id) == nil {
+		return "", nil
+	}
+	page, err := loadPage[command.Subject](v, subjects, t.Id, after, maxPerTick)
+	if err != nil {
+		return "", err
+	}
+	for _, u := range page {
+		if u.ErasedNs != 0 || !IsPerson(u) || u.Person != "" {
+			continue
+		}
+		held, err := v.PersonHolds(u)
+		if err != nil {
+			return "", err
+		}
+		for _, h := range held {
+			b.Holds, b.OpenEndedHold, b.HoldsUntilNs = b.Holds+1, b.OpenEndedHold || h.UntilNs == 0, max(b.HoldsUntilNs, h.UntilNs)
+		}
+		if !retains {
+			continue
+		}
+		dates, err := deletionDates(v, u, r.Periods, v.Time())
+		if err != nil {
+			return "", err
+		}
+		if b.People, b.RetainedNs = b.People+1, max(b.RetainedNs, dates.ResultsNs); dates.EndedNs == 0 {
+			b.Customers++
+		}
+	}
+	if len(page) == maxPerTick {
+		next = page[len(page)-1].Id
+	}
+	return next, nil
+}
+
+// dropDeletedTenants removes from the restored state all that is left of the tenants that were deleted later. It runs
+// before the other steps of the merge, which then need not know of them.
+func (h *restoreMerger) dropDeletedTenants() error {
+	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+		if err != nil {
+			return err
+		}
+		if now.Deletion == nil {
+			h.reportTenantStatus(then, now)
+			return nil
+		}
+		if !bytes.Equal(h.rows.get(tenants, k), h.newestRows.get(tenants, k)) {
+			h.report.add(tenantDeleted, now.Id, "", "The tenant stays deleted.")
+		}
+		for name, from := purgeOrder()[0].name(), []byte(nil); name != ""; {
+			a := h.newApplier("")
+			a.rowBudget = maxDeletedRows
+			a.put(tenants, k, h.newestRows.get(tenants, k))
+			if name, from, err = a.purgeTenantRows(now.Id, name, from); err != nil {
+				return err
+			}
+			if err := h.flushWrites(&a.tx); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// reportTenantStatus reports that a tenant keeps its newest status. then is nil if it was created later.
+func (h *restoreMerger) reportTenantStatus(then, now *command.Tenant) {
+	switch {
+	case then.GetSuspendedNs() == now.SuspendedNs:
+	case now.SuspendedNs != 0:
+		h.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended later, and stays suspended.")
+	default:
+		h.report.add(tenantKept, now.Id, "suspended", "The tenant was suspended at that time, and stays resumed.")
+	}
+	same := func(a, b *command.TenantRequest) bool {
+		return a.Id == b.Id && a.ApprovedNs == b.ApprovedNs && a.Checked == b.Checked
+	}
+	if !slices.EqualFunc(then.GetRequests(), now.Requests, same) {
+		h.report.add(tenantKept, now.Id, "requests", "The requests to export or delete the tenant are the newest ones.")
+	}
+}
+
+// findDeletedTenants notes the tombstones for isLeftOver.
+func (c *checker) findDeletedTenants() {
+	c.deleted = map[string]*command.TenantDeletion{}
+	c.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		if d := loadOrNil[command.Tenant](c, tenants, string(k)).GetDeletion(); d != nil {
+			c.deleted[string(k)] = d
+		}
+		return true
+	})
+}
+
+// isLeftOver reports whether a row belongs to a deleted tenant and is to be purged. Such rows need not agree with others.
+func (c *checker) isLeftOver(t table, k, v []byte) bool {
+	return len(c.deleted) > 0 && t != tenants && tableOwnership[t] != ownedByLog && c.deleted[rowTenant(t, k, v)] != nil
+}
+
+// checkDeletedTenant checks that a tombstone has no key, that the purge has left nothing behind, and that the
+// destruction of the tenant's keys is queued until it is final.
+func (c *checker) checkDeletedTenant(id string) error {
+	t, at := loadOrNil[command.Tenant](c, tenants, id), describeRow(tenants, key(id))
+	d := t.Deletion
+	err := errors.Join(
+		c.expect(len(t.Key)+len(t.Connectors)+len(t.Requests) == 0, "tenant", at, "the tenant is deleted but still has a key, secrets or requests"),
+		c.expect((d.Table == "" && d.FinalNs == 0) == (c.get(erasures, tenantErasureKey(t)) != nil), "tenant", at,
+			"the destruction of the deleted tenant's keys is not queued, or queued at the wrong time"))
+	for _, of := range purgeOrder() {
+		if of.name() == d.Table || err != nil {
+			break
+		}
+		scanTenantRows(c, of, id, nil, func(k, _ []byte, own bool) bool {
+			err = c.expect(!own, "tenant", describeRow(of, k), "the row is left over from a deleted tenant")
+			return err == nil && !own
+		})
+	}
+	return err
+}

@@ -1,0 +1,171 @@
+package state
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"slices"
+	"strings"
+	"time"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// Actions on a tenant that one platform administrator requests and another approves.
+const (
+	ActionDelete = "delete"
+	ActionExport = "export"
+)
+
+const (
+	// TenantRequestTTL is how long a request waits for its approval. It spans a weekend.
+	TenantRequestTTL = 72 * time.Hour
+	// ExportApprovalTTL is how long an approved export may be started, or repeated after a broken download.
+	ExportApprovalTTL = 24 * time.Hour
+	// MaxRecipients limits the public keys to which one export is encrypted.
+	MaxRecipients = 8
+	// maxRecipient fits a post-quantum age recipient, which has about 2,000 characters.
+	maxRecipient = 4096
+)
+
+func isValidTenantRequest(r *command.TenantRequest) bool {
+	if !isValidName(r.GetId()) || !isValidName(r.Home) || len(r.Recipients) > MaxRecipients ||
+		slices.ContainsFunc(r.Recipients, func(s string) bool { return s == "" || len(s) > maxRecipient }) {
+		return false
+	}
+	return r.Action == ActionDelete && len(r.Recipients) == 0 || r.Action == ActionExport && len(r.Recipients) > 0
+}
+
+// requestTenantAction stores a request. A requester who repeats it replaces it, so that an administrator who was
+// created since can approve it.
+func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
+	if !isValidTenantRequest(p.Request) {
+		return refuse(Malformed)
+	}
+	t, err := a.loadLiveTenant(p.Tenant)
+	if err != nil {
+		return err
+	}
+	now, action := a.monotonicTime(), p.Request.Action
+	open, err := openTenantRequests(a, t, now)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(open, func(o *command.TenantRequest) bool {
+		return o.Action == action && (o.By.GetId() != a.Actor.GetId() || isDeletionApproved(o))
+	}) {
+		return refuse(ProposalPending)
+	}
+	if action == ActionDelete {
+		if _, err := a.checkDeletable(t, ""); err != nil {
+			return err
+		}
+	}
+	r := &command.TenantRequest{Id: p.Request.Id, Action: action, Recipients: p.Request.Recipients, Home: p.Request.Home,
+		By: a.Actor, AtNs: a.ProposedAtNs, UntilNs: now + int64(TenantRequestTTL)}
+	t.Requests = open
+	dropTenantRequest(t, action)
+	t.Requests = append(t.Requests, r)
+	a.answer.Id = r.Id
+	describeTenantRequest(a.Events[0], r)
+	if err := a.logTenantEvent(t.Id, audit.TenantRequest); err != nil {
+		return err
+	}
+	return a.store(tenants, key(t.Id), t)
+}
+
+// settleTenantRequest approves or withdraws a request. Four eyes are required whatever any tenant's settings say.
+func (a *applier) settleTenantRequest(p *command.SettleTenantRequest) error {
+	t, r, err := a.loadTenantRequest(p.Tenant, p.Request)
+	if err != nil {
+		return err
+	}
+	a.answer.Id = t.Id
+	describeTenantRequest(a.Events[0], r)
+	addFact(a.Events[0], "requested_by", r.By.GetId())
+	switch {
+	case !p.Approve:
+		dropTenantRequest(t, r.Action)
+		if err := a.logTenantEvent(t.Id, audit.TenantRequestWithdraw); err != nil {
+			return err
+		}
+		return a.store(tenants, key(t.Id), t)
+	case r.ApprovedBy != nil:
+		a.Events = nil // no change, so no audit event
+		return nil
+	}
+	if err := a.requireFourEyesIn(r.Home, &command.Proposal{By: r.By, AtNs: r.AtNs}); err != nil {
+		return err
+	}
+	if t, r, err = a.loadTenantRequest(p.Tenant, p.Request); err != nil { // the check may have changed the home tenant's row
+		return err
+	}
+	r.ApprovedBy, r.ApprovedNs, r.UntilNs = a.Actor, a.ProposedAtNs, a.monotonicTime()+int64(ExportApprovalTTL)
+	if err := a.logTenantEvent(t.Id, audit.TenantRequestApprove); err != nil {
+		return err
+	}
+	if r.Action == ActionDelete {
+		return a.carryOutDeletion(t, r)
+	}
+	return a.store(tenants, key(t.Id), t)
+}
+
+// loadTenantRequest returns a tenant and its open request with this id, or refuses the command.
+func (a *applier) loadTenantRequest(tenant, id string) (*command.Tenant, *command.TenantRequest, error) {
+	t, err := a.loadLiveTenant(tenant)
+	if err != nil {
+		return nil, nil, err
+	}
+	if t.Requests, err = openTenantRequests(a, t, a.monotonicTime()); err != nil {
+		return nil, nil, err
+	}
+	i := slices.IndexFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Id == id })
+	if i < 0 {
+		return nil, nil, refuse(NoChange)
+	}
+	return t, t.Requests[i], nil
+}
+
+// openTenantRequests returns the requests that have not expired at time ns, and whose requester and approver are still
+// platform administrators. That is checked on every read, so a request needs no deadline. An approved deletion stays.
+func openTenantRequests(r reader, t *command.Tenant, ns int64) (open []*command.TenantRequest, err error) {
+	for _, one := range t.Requests {
+		over := one.UntilNs <= ns
+		for _, by := range []*command.Actor{one.By, one.ApprovedBy} {
+			if by != nil && !over {
+				if over, err = hasLapsed(r, &command.ModelProposal{Tenant: one.Home, By: by}); err != nil {
+					return nil, err
+				}
+			}
+		}
+		if !over || isDeletionApproved(one) {
+			open = append(open, one)
+		}
+	}
+	return open, nil
+}
+
+// isDeletionApproved reports whether r is a deletion that waits only for the check of the retention periods.
+func isDeletionApproved(r *command.TenantRequest) bool {
+	return r.Action == ActionDelete && r.ApprovedBy != nil
+}
+
+func dropTenantRequest(t *command.Tenant, action string) {
+	t.Requests = slices.DeleteFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Action == action })
+}
+
+// describeTenantRequest adds a request to an event. A recipient can be too long for a fact, so they are hashed.
+func describeTenantRequest(e *command.Event, r *command.TenantRequest) {
+	addFact(e, "request", r.Id)
+	addFact(e, "action", r.Action)
+	if len(r.Recipients) > 0 {
+		sum := sha256.Sum256([]byte(strings.Join(r.Recipients, "\n") + "\n"))
+		addFact(e, "recipients_sha256", hex.EncodeToString(sum[:]))
+	}
+}
+
+// TenantRequests returns a tenant's requests that are open at time ns: those that await approval, and approved ones
+// (ApprovedBy) that are not carried out yet. There is at most one for each action.
+func (v *View) TenantRequests(t *command.Tenant, ns int64) ([]*command.TenantRequest, error) {
+	return openTenantRequests(v, t, max(ns, v.Time()))
+}
