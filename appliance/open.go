@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/account/accesstoken"
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -421,6 +422,7 @@ func (n *Node) openAPI() error {
 				n.kyc.Subjects.Directory.Drop()
 				n.jobs.Pause() // a gallery may have finished loading meanwhile
 			}}),
+		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})

@@ -34,6 +34,7 @@ type Client struct {
 	ID, Name, Branch, CreatedBy string
 	Roles                       []string
 	Certificate                 bool   // it has a certificate instead of a key
+	TokenSubject                string // set if it uses access tokens instead of a key
 	KeyAge                      string // such as "12 days"
 	Created, Rotated, Revoked   time.Time
 	OverlapEnds                 time.Time // zero unless an old key still works

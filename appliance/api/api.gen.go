@@ -1808,6 +1808,9 @@ type Client struct {
 
 	// RotatedAt When the API key was last replaced
 	RotatedAt *time.Time `json:"rotated_at,omitempty"`
+
+	// TokenSubject Set if the client uses access tokens. `credential` is then `key`, and `roles` has every role that its tokens have had
+	TokenSubject *string `json:"token_subject,omitempty"`
 }
 
 // ClientCredential defines model for ClientCredential.
@@ -4468,6 +4471,37 @@ type Tenants struct {
 // Timings Milliseconds of each step
 type Timings map[string]float64
 
+// TokenIssuer defines model for TokenIssuer.
+type TokenIssuer struct {
+	// Audience A value that the tokens' `aud` must contain
+	Audience string `json:"audience"`
+
+	// Authority PEM of CAs to trust for the issuer, in addition to those of the host
+	Authority *string `json:"authority,omitempty"`
+
+	// Claim Claim whose values are mapped to roles; dots select a nested claim. Default: `roles`
+	Claim *string `json:"claim,omitempty"`
+
+	// Issuer The tokens' `iss`, exactly
+	Issuer string `json:"issuer"`
+
+	// Keys A JSON Web Key Set, instead of `keys_url`. The nodes then never connect to the issuer
+	Keys *string `json:"keys,omitempty"`
+
+	// KeysUrl Address of the JSON Web Key Set. Default: `jwks_uri` of the issuer's discovery document
+	KeysUrl *string `json:"keys_url,omitempty"`
+
+	// Roles The roles that the claim's values give; never `platform_admin`
+	Roles []ProviderGroup `json:"roles"`
+}
+
+// TokenIssuerStatus defines model for TokenIssuerStatus.
+type TokenIssuerStatus struct {
+	CreatedAt *time.Time   `json:"created_at,omitempty"`
+	CreatedBy *string      `json:"created_by,omitempty"`
+	Issuer    *TokenIssuer `json:"issuer,omitempty"`
+}
+
 // TransferRequest defines model for TransferRequest.
 type TransferRequest struct {
 	// Node Id or name (default: the most up-to-date node)
@@ -5686,6 +5720,9 @@ type CreateTenantJSONRequestBody = TenantRequest
 
 // SetQuotaJSONRequestBody defines body for SetQuota for application/json ContentType.
 type SetQuotaJSONRequestBody = Quota
+
+// SetTokenIssuerJSONRequestBody defines body for SetTokenIssuer for application/json ContentType.
+type SetTokenIssuerJSONRequestBody = TokenIssuer
 
 // ChangeTrustMultipartRequestBody defines body for ChangeTrust for multipart/form-data ContentType.
 type ChangeTrustMultipartRequestBody = TrustForm

@@ -1079,6 +1079,66 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/token-issuer:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getTokenIssuer
+      x-roles: [tenant_admin, auditor]
+      x-client: TokenIssuer
+      tags: [administration]
+      summary: The issuer whose OAuth2 access tokens the tenant accepts
+      responses:
+        "200": {description: The issuer if there is one, content: {application/json: {schema: {$ref: "#/components/schemas/TokenIssuerStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: setTokenIssuer
+      x-roles: [tenant_admin]
+      x-audit: tenant.change
+      x-client: SetTokenIssuer
+      tags: [administration]
+      summary: Accept the OAuth2 access tokens (JWT) of an issuer
+      description: |
+        Unless `keys` is given, the node first fetches the issuer's signing keys, and stores nothing if that
+        fails. No two tenants can have the same issuer and audience.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TokenIssuer"}
+            example:
+              issuer: "https://login.bank.example/realms/systems"
+              audience: gatehouse-api
+              roles: [{name: kyc.verify, role: operator}]
+              keys: '{"keys":[{"kty":"OKP","crv":"Ed25519","x":"Hto2JyzLOUl2oIFdz0vNCOEP83am_O5u4w9PxBhy73w"}]}'
+      responses:
+        "200": {description: The issuer if there is one, content: {application/json: {schema: {$ref: "#/components/schemas/TokenIssuerStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: removeTokenIssuer
+      x-roles: [tenant_admin]
+      x-audit: tenant.change
+      x-client: RemoveTokenIssuer
+      tags: [administration]
+      summary: Stop accepting access tokens
+      responses:
+        "200": {description: The issuer if there is one, content: {application/json: {schema: {$ref: "#/components/schemas/TokenIssuerStatus"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/clients/{client}/keys:
     parameters:
       - {$ref: "#/components/parameters/Version"}
@@ -4215,7 +4275,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
 components:
   securitySchemes:
-    key: {type: http, scheme: bearer, description: "An API key (gh_ and 58 characters), unless a client certificate is used"}
+    key: {type: http, scheme: bearer, description: "An API key (gh_ and 58 characters) or an OAuth2 access token (JWT), unless a client certificate is used"}
   responses:
     Failure:
       description: What went wrong (RFC 9457)
@@ -4829,10 +4889,29 @@ components:
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string}
         credential: {$ref: "#/components/schemas/ClientCredential"}
+        token_subject: {type: string, description: "Set if the client uses access tokens. `credential` is then `key`, and `roles` has every role that its tokens have had"}
         rotated_at: {type: string, format: date-time, description: When the API key was last replaced}
         overlap_ends_at: {type: string, format: date-time, description: "When the old keys stop working, or stopped"}
         created_at: {type: string, format: date-time}
         revoked_at: {type: string, format: date-time}
+    TokenIssuer:
+      type: object
+      required: [issuer, audience, roles]
+      additionalProperties: false
+      properties:
+        issuer: {type: string, minLength: 1, maxLength: 2048, description: "The tokens' `iss`, exactly"}
+        audience: {type: string, minLength: 1, maxLength: 255, description: "A value that the tokens' `aud` must contain"}
+        claim: {type: string, minLength: 1, maxLength: 255, description: "Claim whose values are mapped to roles; dots select a nested claim. Default: `roles`"}
+        roles: {type: array, minItems: 1, maxItems: 100, items: {$ref: "#/components/schemas/ProviderGroup"}, description: "The roles that the claim's values give; never `platform_admin`"}
+        keys_url: {type: string, minLength: 1, maxLength: 2048, description: "Address of the JSON Web Key Set. Default: `jwks_uri` of the issuer's discovery document"}
+        keys: {type: string, minLength: 1, maxLength: 32768, description: "A JSON Web Key Set, instead of `keys_url`. The nodes then never connect to the issuer"}
+        authority: {type: string, maxLength: 32768, description: "PEM of CAs to trust for the issuer, in addition to those of the host"}
+    TokenIssuerStatus:
+      type: object
+      properties:
+        issuer: {$ref: "#/components/schemas/TokenIssuer"}
+        created_at: {type: string, format: date-time}
+        created_by: {type: string}
     BranchRequest:
       type: object
       required: [branch]

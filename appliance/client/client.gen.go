@@ -224,6 +224,25 @@ func (c *Client) CreateClient(ctx context.Context, key string, body api.ClientRe
 	return doJSON[api.Enrolled](ctx, c, r)
 }
 
+// TokenIssuer calls GET /v1/token-issuer: The issuer whose OAuth2 access tokens the tenant accepts.
+func (c *Client) TokenIssuer(ctx context.Context) (*api.TokenIssuerStatus, error) {
+	return doJSON[api.TokenIssuerStatus](ctx, c, request{method: http.MethodGet, path: []string{"v1", "token-issuer"}})
+}
+
+// SetTokenIssuer calls PUT /v1/token-issuer: Accept the OAuth2 access tokens (JWT) of an issuer.
+func (c *Client) SetTokenIssuer(ctx context.Context, body api.TokenIssuer) (*api.TokenIssuerStatus, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "token-issuer"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.TokenIssuerStatus](ctx, c, r)
+}
+
+// RemoveTokenIssuer calls DELETE /v1/token-issuer: Stop accepting access tokens.
+func (c *Client) RemoveTokenIssuer(ctx context.Context) (*api.TokenIssuerStatus, error) {
+	return doJSON[api.TokenIssuerStatus](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "token-issuer"}})
+}
+
 // RotateClientKey calls POST /v1/clients/{client}/keys: Replace a client's API key.
 func (c *Client) RotateClientKey(ctx context.Context, key, client string, body api.RotationRequest) (*api.Enrolled, error) {
 	r, err := request{method: http.MethodPost, path: []string{"v1", "clients", client, "keys"}}.withKey(key).withJSON(body)

@@ -35,6 +35,9 @@ type Config struct {
 	CA          []byte           // PEM: the only roots that are trusted
 	Key         string           // API key; optional
 	Certificate *tls.Certificate // client certificate; optional
+	// Token, if not nil, replaces Key. It is called for each request, and returns an OAuth2 access token that
+	// is still valid.
+	Token func(context.Context) (string, error)
 	// Once disables retries, so that a load test sees what the node refuses.
 	Once bool
 	// Dial connects to the node. If nil, a net.Dialer is used.
@@ -62,6 +65,7 @@ type Client struct {
 	servers []*url.URL
 	current atomic.Uint32 // selects the current server
 	key     string
+	token   func(context.Context) (string, error)
 	noRetry bool           // sends each request once
 	version api.ApiVersion // empty for version 1
 	http    *http.Client
@@ -129,6 +133,7 @@ func New(c Config) (*Client, error) {
 	return &Client{
 		servers: servers,
 		key:     c.Key,
+		token:   c.Token,
 		noRetry: c.Once,
 		version: c.apiVersion(),
 		http:    caller(responseTimeout),

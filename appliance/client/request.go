@@ -108,6 +108,13 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	if len(r.query) > 0 {
 		address += "?" + r.query.Encode()
 	}
+	credential := c.key
+	if c.token != nil {
+		var err error
+		if credential, err = c.token(ctx); err != nil {
+			return nil, fmt.Errorf("getting an access token: %w", err)
+		}
+	}
 	var sent atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { sent.Store(true) }})
 	req, err := http.NewRequestWithContext(ctx, r.method, address, nil)
@@ -120,8 +127,8 @@ func (c *Client) sendOnce(ctx context.Context, r request) (*http.Response, error
 	if c.version != "" { // version 1 is selected by omitting the header
 		req.Header.Set("Gatehouse-Version", string(c.version))
 	}
-	if c.key != "" {
-		req.Header.Set("Authorization", "Bearer "+c.key)
+	if credential != "" {
+		req.Header.Set("Authorization", "Bearer "+credential)
 	}
 	if r.key != "" {
 		req.Header.Set("Idempotency-Key", r.key)

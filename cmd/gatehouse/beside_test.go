@@ -145,6 +145,8 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoSession, v.tenant, commands.Type_CANCEL_SESSION, &commands.CancelSession{Session: "ses_none"})
 	v.done(state.NoSubject, v.tenant, commands.Type_UNLOCK_SUBJECT, &commands.UnlockSubject{Subject: "sub_none"})
 	v.done(state.NoClient, v.tenant, commands.Type_SET_BRANCH, &commands.SetBranch{})
+	v.done(state.Malformed, v.tenant, commands.Type_SET_TOKEN_ISSUER, &commands.SetTokenIssuer{Issuer: &commands.TokenIssuer{}})
+	v.done(state.Malformed, v.tenant, commands.Type_ENROL_TOKEN_CLIENT, &commands.EnrolTokenClient{})
 	v.done(state.NoClient, v.tenant, commands.Type_ROTATE_CLIENT_KEY, &commands.RotateClientKey{Client: "cli_none"})
 	v.done(state.NoSession, v.tenant, commands.Type_ISSUE_LINK, &commands.IssueLink{Session: "ses_none"})
 	v.done(state.NoSession, v.tenant, commands.Type_REDEEM_LINK, &commands.RedeemLink{Session: "ses_none"})

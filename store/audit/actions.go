@@ -46,6 +46,7 @@ const (
 	BlocklistRemove Action = "blocklist.remove"
 
 	ClientBranch Action = "client.branch"
+	ClientToken  Action = "client.token"
 	ClientCreate Action = "client.create"
 	ClientRevoke Action = "client.revoke"
 	ClientRotate Action = "client.rotate"
@@ -279,6 +280,7 @@ var actionDescriptions = []actionDescription{
 	{action: ClientCreate, text: "an API client was created"},
 	{action: ClientRevoke, text: "an API client was revoked"},
 	{action: ClientRotate, text: "the credential of an API client was replaced"},
+	{action: ClientToken, since: 5, text: "an access token had a new subject, or gave its API client a new role"},
 	{action: ClusterFinalise, text: "the active version was raised"},
 	{action: ClusterFound, text: "the cluster was founded"},
 	{action: ClusterRecover, text: "the cluster was recovered after a lost quorum"},

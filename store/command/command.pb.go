@@ -124,6 +124,8 @@ const (
 	Type_RECORD_TRIAL            Type = 107 // what a node has seen of a shadow or a canary
 	Type_CHANGE_CONNECTOR_SECRET Type = 133
 	Type_ROTATE_CLIENT_KEY       Type = 164
+	Type_SET_TOKEN_ISSUER        Type = 230 // whose OAuth2 access tokens a tenant accepts
+	Type_ENROL_TOKEN_CLIENT      Type = 231 // a token's subject is new, or has a new role
 	Type_ASSIGN_CASE             Type = 140
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 )
@@ -225,6 +227,8 @@ var (
 		107: "RECORD_TRIAL",
 		133: "CHANGE_CONNECTOR_SECRET",
 		164: "ROTATE_CLIENT_KEY",
+		230: "SET_TOKEN_ISSUER",
+		231: "ENROL_TOKEN_CLIENT",
 		140: "ASSIGN_CASE",
 		141: "NOTE_CASE",
 	}
@@ -323,6 +327,8 @@ var (
 		"RECORD_TRIAL":            107,
 		"CHANGE_CONNECTOR_SECRET": 133,
 		"ROTATE_CLIENT_KEY":       164,
+		"SET_TOKEN_ISSUER":        230,
+		"ENROL_TOKEN_CLIENT":      231,
 		"ASSIGN_CASE":             140,
 		"NOTE_CASE":               141,
 	}
@@ -7333,23 +7339,25 @@ func (x *Answer) GetNamed() []string {
 }
 
 type Tenant struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Key           []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // wrapped
-	CreatedNs     int64                  `protobuf:"varint,4,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
-	Test          string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                            // specimens, load; empty: of real customers
-	KeyNs         int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                           // when it got its key; 0: created_ns
-	SameCreatorNs int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"` // time of the last four-eyes approval by two new credentials with one creator; set by the state
-	Connectors    []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                               // set by the state
-	Tariff        *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                       // set by the state
-	SuspendedNs   int64                  `protobuf:"varint,178,opt,name=suspended_ns,json=suspendedNs,proto3" json:"suspended_ns,omitempty"`        // 0: it is not suspended; set by the state
-	Requests      []*TenantRequest       `protobuf:"bytes,179,rep,name=requests,proto3" json:"requests,omitempty"`                                  // at most one for each action; set by the state
-	Deletion      *TenantDeletion        `protobuf:"bytes,180,opt,name=deletion,proto3" json:"deletion,omitempty"`                                  // the row is a tombstone; set by the state
-	Trust         *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                        // the active version of its trust store; set by the state
-	TrustWaiting  *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`      // set by the state
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Id               string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name             string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Key              []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // wrapped
+	CreatedNs        int64                  `protobuf:"varint,4,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
+	Test             string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                                       // specimens, load; empty: of real customers
+	KeyNs            int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                                      // when it got its key; 0: created_ns
+	SameCreatorNs    int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"`            // time of the last four-eyes approval by two new credentials with one creator; set by the state
+	Connectors       []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                          // set by the state
+	Tariff           *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                                  // set by the state
+	SuspendedNs      int64                  `protobuf:"varint,178,opt,name=suspended_ns,json=suspendedNs,proto3" json:"suspended_ns,omitempty"`                   // 0: it is not suspended; set by the state
+	Requests         []*TenantRequest       `protobuf:"bytes,179,rep,name=requests,proto3" json:"requests,omitempty"`                                             // at most one for each action; set by the state
+	Deletion         *TenantDeletion        `protobuf:"bytes,180,opt,name=deletion,proto3" json:"deletion,omitempty"`                                             // the row is a tombstone; set by the state
+	TokenIssuer      *TokenIssuer           `protobuf:"bytes,200,opt,name=token_issuer,json=tokenIssuer,proto3" json:"token_issuer,omitempty"`                    // set by the state
+	TokenIssuerSetBy []*Issuer              `protobuf:"bytes,201,rep,name=token_issuer_set_by,json=tokenIssuerSetBy,proto3" json:"token_issuer_set_by,omitempty"` // set by the state
+	Trust            *TrustVersion          `protobuf:"bytes,106,opt,name=trust,proto3" json:"trust,omitempty"`                                                   // the active version of its trust store; set by the state
+	TrustWaiting     *TrustVersion          `protobuf:"bytes,107,opt,name=trust_waiting,json=trustWaiting,proto3" json:"trust_waiting,omitempty"`                 // set by the state
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Tenant) Reset() {
@@ -7466,6 +7474,20 @@ func (x *Tenant) GetDeletion() *TenantDeletion {
 	return nil
 }
 
+func (x *Tenant) GetTokenIssuer() *TokenIssuer {
+	if x != nil {
+		return x.TokenIssuer
+	}
+	return nil
+}
+
+func (x *Tenant) GetTokenIssuerSetBy() []*Issuer {
+	if x != nil {
+		return x.TokenIssuerSetBy
+	}
+	return nil
+}
+
 func (x *Tenant) GetTrust() *TrustVersion {
 	if x != nil {
 		return x.Trust
@@ -7493,6 +7515,7 @@ type Client struct {
 	OldKeys       []*OldKey `protobuf:"bytes,100,rep,name=old_keys,json=oldKeys,proto3" json:"old_keys,omitempty"`
 	RotatedNs     int64     `protobuf:"varint,101,opt,name=rotated_ns,json=rotatedNs,proto3" json:"rotated_ns,omitempty"`
 	RotatedBy     []*Issuer `protobuf:"bytes,102,rep,name=rotated_by,json=rotatedBy,proto3" json:"rotated_by,omitempty"`
+	TokenSubject  string    `protobuf:"bytes,200,opt,name=token_subject,json=tokenSubject,proto3" json:"token_subject,omitempty"` // it has no key or certificate, but access tokens with this subject
 	RevokedNs     int64     `protobuf:"varint,8,opt,name=revoked_ns,json=revokedNs,proto3" json:"revoked_ns,omitempty"`
 	Branch        string    `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"` // under which its sessions are counted
 	Issuer        *Issuer   `protobuf:"bytes,9,opt,name=issuer,proto3" json:"issuer,omitempty"`  // who created it; set by the state
@@ -7598,6 +7621,13 @@ func (x *Client) GetRotatedBy() []*Issuer {
 		return x.RotatedBy
 	}
 	return nil
+}
+
+func (x *Client) GetTokenSubject() string {
+	if x != nil {
+		return x.TokenSubject
+	}
+	return ""
 }
 
 func (x *Client) GetRevokedNs() int64 {
@@ -12341,6 +12371,203 @@ func (x *Provider) GetFormPost() bool {
 	return false
 }
 
+type SetTokenIssuer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Issuer        *TokenIssuer           `protobuf:"bytes,1,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTokenIssuer) Reset() {
+	*x = SetTokenIssuer{}
+	mi := &file_command_proto_msgTypes[159]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTokenIssuer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTokenIssuer) ProtoMessage() {}
+
+func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[159]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
+func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{159}
+}
+
+func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
+	if x != nil {
+		return x.Issuer
+	}
+	return nil
+}
+
+type EnrolTokenClient struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Client        *Client                `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EnrolTokenClient) Reset() {
+	*x = EnrolTokenClient{}
+	mi := &file_command_proto_msgTypes[160]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EnrolTokenClient) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EnrolTokenClient) ProtoMessage() {}
+
+func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[160]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
+func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{160}
+}
+
+func (x *EnrolTokenClient) GetClient() *Client {
+	if x != nil {
+		return x.Client
+	}
+	return nil
+}
+
+// TokenIssuer is the authorisation server whose access tokens authenticate a tenant's API clients.
+type TokenIssuer struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Issuer        string                 `protobuf:"bytes,1,opt,name=issuer,proto3" json:"issuer,omitempty"`
+	Audience      string                 `protobuf:"bytes,2,opt,name=audience,proto3" json:"audience,omitempty"`
+	KeysUrl       string                 `protobuf:"bytes,3,opt,name=keys_url,json=keysUrl,proto3" json:"keys_url,omitempty"` // of its JSON Web Key Set; empty: keys has the set
+	Keys          string                 `protobuf:"bytes,4,opt,name=keys,proto3" json:"keys,omitempty"`
+	Authority     string                 `protobuf:"bytes,5,opt,name=authority,proto3" json:"authority,omitempty"` // PEM: trusted beside those of the host
+	Claim         string                 `protobuf:"bytes,6,opt,name=claim,proto3" json:"claim,omitempty"`         // whose values are mapped to roles
+	Roles         []*Group               `protobuf:"bytes,7,rep,name=roles,proto3" json:"roles,omitempty"`
+	CreatedBy     string                 `protobuf:"bytes,8,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
+	CreatedNs     int64                  `protobuf:"varint,9,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TokenIssuer) Reset() {
+	*x = TokenIssuer{}
+	mi := &file_command_proto_msgTypes[161]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TokenIssuer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TokenIssuer) ProtoMessage() {}
+
+func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[161]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
+func (*TokenIssuer) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{161}
+}
+
+func (x *TokenIssuer) GetIssuer() string {
+	if x != nil {
+		return x.Issuer
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetAudience() string {
+	if x != nil {
+		return x.Audience
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetKeysUrl() string {
+	if x != nil {
+		return x.KeysUrl
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetKeys() string {
+	if x != nil {
+		return x.Keys
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetAuthority() string {
+	if x != nil {
+		return x.Authority
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetClaim() string {
+	if x != nil {
+		return x.Claim
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetRoles() []*Group {
+	if x != nil {
+		return x.Roles
+	}
+	return nil
+}
+
+func (x *TokenIssuer) GetCreatedBy() string {
+	if x != nil {
+		return x.CreatedBy
+	}
+	return ""
+}
+
+func (x *TokenIssuer) GetCreatedNs() int64 {
+	if x != nil {
+		return x.CreatedNs
+	}
+	return 0
+}
+
 // Group of a provider, and the role that it gives.
 type Group struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12352,7 +12579,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12364,7 +12591,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12377,7 +12604,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Group) GetName() string {
@@ -12406,7 +12633,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12418,7 +12645,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12431,7 +12658,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -12471,7 +12698,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12483,7 +12710,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12496,7 +12723,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Backup) GetTarget() string {
@@ -12560,7 +12787,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12572,7 +12799,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12585,7 +12812,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -12611,7 +12838,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12623,7 +12850,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12636,7 +12863,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -12658,7 +12885,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12670,7 +12897,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12683,7 +12910,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -12720,7 +12947,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12732,7 +12959,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12745,7 +12972,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -12785,7 +13012,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12797,7 +13024,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12810,7 +13037,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -12871,7 +13098,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12883,7 +13110,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12896,7 +13123,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -12915,7 +13142,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12927,7 +13154,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12940,7 +13167,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -12966,7 +13193,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12978,7 +13205,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12991,7 +13218,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Hold) GetTenant() string {
@@ -13054,7 +13281,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13066,7 +13293,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13079,7 +13306,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -13126,7 +13353,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13138,7 +13365,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13151,7 +13378,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Policy) GetTenant() string {
@@ -13258,7 +13485,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13270,7 +13497,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13283,7 +13510,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Connector) GetName() string {
@@ -13325,7 +13552,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13337,7 +13564,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13350,7 +13577,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -13379,7 +13606,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13391,7 +13618,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13404,7 +13631,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -13446,7 +13673,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13458,7 +13685,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13471,7 +13698,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -13552,7 +13779,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13564,7 +13791,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13577,7 +13804,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -13636,7 +13863,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13648,7 +13875,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13661,7 +13888,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -13713,7 +13940,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13725,7 +13952,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13738,7 +13965,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Quota) GetTenant() string {
@@ -13789,7 +14016,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13801,7 +14028,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13814,7 +14041,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -13865,7 +14092,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13877,7 +14104,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13890,7 +14117,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *List) GetTenant() string {
@@ -13981,7 +14208,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13993,7 +14220,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14006,7 +14233,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -14034,7 +14261,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14046,7 +14273,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14059,7 +14286,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -14093,7 +14320,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14105,7 +14332,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14118,7 +14345,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -14195,7 +14422,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14207,7 +14434,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14220,7 +14447,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Raised) GetSession() string {
@@ -14296,7 +14523,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14308,7 +14535,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14321,7 +14548,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -14363,7 +14590,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14375,7 +14602,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14388,7 +14615,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *ListVersion) GetId() string {
@@ -14564,7 +14791,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14576,7 +14803,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14589,7 +14816,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *ListFile) GetName() string {
@@ -14639,7 +14866,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14651,7 +14878,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14664,7 +14891,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -15341,7 +15568,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xc8\x04\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xd7\x05\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -15357,9 +15584,11 @@ const file_command_proto_rawDesc = "" +
 	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\x12\"\n" +
 	"\fsuspended_ns\x18\xb2\x01 \x01(\x03R\vsuspendedNs\x12=\n" +
 	"\brequests\x18\xb3\x01 \x03(\v2 .gatehouse.command.TenantRequestR\brequests\x12>\n" +
-	"\bdeletion\x18\xb4\x01 \x01(\v2!.gatehouse.command.TenantDeletionR\bdeletion\x125\n" +
+	"\bdeletion\x18\xb4\x01 \x01(\v2!.gatehouse.command.TenantDeletionR\bdeletion\x12B\n" +
+	"\ftoken_issuer\x18\xc8\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\vtokenIssuer\x12I\n" +
+	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
-	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\xa6\x03\n" +
+	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\xcc\x03\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -15373,7 +15602,8 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"rotated_ns\x18e \x01(\x03R\trotatedNs\x128\n" +
 	"\n" +
-	"rotated_by\x18f \x03(\v2\x19.gatehouse.command.IssuerR\trotatedBy\x12\x1d\n" +
+	"rotated_by\x18f \x03(\v2\x19.gatehouse.command.IssuerR\trotatedBy\x12$\n" +
+	"\rtoken_subject\x18\xc8\x01 \x01(\tR\ftokenSubject\x12\x1d\n" +
 	"\n" +
 	"revoked_ns\x18\b \x01(\x03R\trevokedNs\x12\x16\n" +
 	"\x06branch\x18W \x01(\tR\x06branch\x121\n" +
@@ -15830,7 +16060,23 @@ const file_command_proto_rawDesc = "" +
 	"created_ns\x18\n" +
 	" \x01(\x03R\tcreatedNs\x12\x16\n" +
 	"\x06scopes\x18P \x03(\tR\x06scopes\x12\x1b\n" +
-	"\tform_post\x18Q \x01(\bR\bformPost\"/\n" +
+	"\tform_post\x18Q \x01(\bR\bformPost\"H\n" +
+	"\x0eSetTokenIssuer\x126\n" +
+	"\x06issuer\x18\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\x06issuer\"E\n" +
+	"\x10EnrolTokenClient\x121\n" +
+	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\"\x92\x02\n" +
+	"\vTokenIssuer\x12\x16\n" +
+	"\x06issuer\x18\x01 \x01(\tR\x06issuer\x12\x1a\n" +
+	"\baudience\x18\x02 \x01(\tR\baudience\x12\x19\n" +
+	"\bkeys_url\x18\x03 \x01(\tR\akeysUrl\x12\x12\n" +
+	"\x04keys\x18\x04 \x01(\tR\x04keys\x12\x1c\n" +
+	"\tauthority\x18\x05 \x01(\tR\tauthority\x12\x14\n" +
+	"\x05claim\x18\x06 \x01(\tR\x05claim\x12.\n" +
+	"\x05roles\x18\a \x03(\v2\x18.gatehouse.command.GroupR\x05roles\x12\x1d\n" +
+	"\n" +
+	"created_by\x18\b \x01(\tR\tcreatedBy\x12\x1d\n" +
+	"\n" +
+	"created_ns\x18\t \x01(\x03R\tcreatedNs\"/\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\"p\n" +
@@ -16039,7 +16285,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\x95\x1d\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xf7\x1d\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -16158,7 +16404,9 @@ const file_command_proto_rawDesc = "" +
 	"\x13RECOMPUTE_TEMPLATES\x10h\x1a\x1a\x88\xb5\x18\x05\x92\xb5\x18\x12RecomputeTemplates\x12%\n" +
 	"\fRECORD_TRIAL\x10k\x1a\x13\x88\xb5\x18\x05\x92\xb5\x18\vRecordTrial\x12;\n" +
 	"\x17CHANGE_CONNECTOR_SECRET\x10\x85\x01\x1a\x1d\x88\xb5\x18\x05\x92\xb5\x18\x15ChangeConnectorSecret\x12/\n" +
-	"\x11ROTATE_CLIENT_KEY\x10\xa4\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\x0fRotateClientKey\x12$\n" +
+	"\x11ROTATE_CLIENT_KEY\x10\xa4\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\x0fRotateClientKey\x12-\n" +
+	"\x10SET_TOKEN_ISSUER\x10\xe6\x01\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\x0eSetTokenIssuer\x121\n" +
+	"\x12ENROL_TOKEN_CLIENT\x10\xe7\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\x10EnrolTokenClient\x12$\n" +
 	"\vASSIGN_CASE\x10\x8c\x01\x1a\x12\x88\xb5\x18\x05\x92\xb5\x18\n" +
 	"AssignCase\x12 \n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x10\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase:9\n" +
@@ -16179,7 +16427,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 194)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 197)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -16341,50 +16589,53 @@ var file_command_proto_goTypes = []any{
 	(*User)(nil),                          // 157: gatehouse.command.User
 	(*Login)(nil),                         // 158: gatehouse.command.Login
 	(*Provider)(nil),                      // 159: gatehouse.command.Provider
-	(*Group)(nil),                         // 160: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 161: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 162: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 163: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 164: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 165: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 166: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 167: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 168: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 169: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 170: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 171: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 172: gatehouse.command.Policy
-	(*Connector)(nil),                     // 173: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 174: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 175: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 176: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 177: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 178: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 179: gatehouse.command.Quota
-	(*Usage)(nil),                         // 180: gatehouse.command.Usage
-	(*List)(nil),                          // 181: gatehouse.command.List
-	(*ListContent)(nil),                   // 182: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 183: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 184: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 185: gatehouse.command.Raised
-	(*Identity)(nil),                      // 186: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 187: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 188: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 189: gatehouse.command.Judgement
-	nil,                                   // 190: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 191: gatehouse.command.Event.FactsEntry
-	nil,                                   // 192: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 193: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 194: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 195: google.protobuf.EnumValueOptions
+	(*SetTokenIssuer)(nil),                // 160: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 161: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 162: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 163: gatehouse.command.Group
+	(*SetBackup)(nil),                     // 164: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 165: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 166: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 167: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 168: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 169: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 170: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 171: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 172: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 173: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 174: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 175: gatehouse.command.Policy
+	(*Connector)(nil),                     // 176: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 177: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 178: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 179: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 180: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 181: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 182: gatehouse.command.Quota
+	(*Usage)(nil),                         // 183: gatehouse.command.Usage
+	(*List)(nil),                          // 184: gatehouse.command.List
+	(*ListContent)(nil),                   // 185: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 186: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 187: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 188: gatehouse.command.Raised
+	(*Identity)(nil),                      // 189: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 190: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 191: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 192: gatehouse.command.Judgement
+	nil,                                   // 193: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 194: gatehouse.command.Event.FactsEntry
+	nil,                                   // 195: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 196: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 197: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 198: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	190, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	191, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	193, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	194, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	130, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	107, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	108, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -16396,7 +16647,7 @@ var file_command_proto_depIdxs = []int32{
 	121, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	16,  // 15: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	121, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	192, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	195, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	122, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	123, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	153, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -16404,13 +16655,13 @@ var file_command_proto_depIdxs = []int32{
 	22,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	85,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	87,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	193, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	196, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	24,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	87,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	24,  // 28: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	153, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	85,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	194, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	197, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	37,  // 32: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	140, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	110, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -16427,8 +16678,8 @@ var file_command_proto_depIdxs = []int32{
 	158, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	65,  // 46: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	159, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	172, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	179, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	175, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	182, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	73,  // 50: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	110, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 52: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -16439,112 +16690,117 @@ var file_command_proto_depIdxs = []int32{
 	2,   // 57: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
 	2,   // 58: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 59: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	187, // 60: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	190, // 60: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	110, // 61: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	183, // 62: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	186, // 62: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 63: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	85,  // 64: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	189, // 65: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	185, // 66: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	185, // 67: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	192, // 65: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	188, // 66: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	188, // 67: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	153, // 68: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	91,  // 69: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	92,  // 70: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	91,  // 71: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	185, // 72: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	188, // 72: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	24,  // 73: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	153, // 74: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	96,  // 75: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	24,  // 76: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	153, // 77: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	110, // 78: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	185, // 79: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	188, // 79: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	111, // 80: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	100, // 81: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	105, // 82: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
 	141, // 83: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	174, // 84: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	177, // 84: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	80,  // 85: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	78,  // 86: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	79,  // 87: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	73,  // 88: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	73,  // 89: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	12,  // 90: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	109, // 91: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	109, // 92: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	112, // 93: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	113, // 94: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	114, // 95: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	114, // 96: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	121, // 97: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	115, // 98: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	16,  // 99: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	129, // 100: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	125, // 101: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	129, // 102: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	128, // 103: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	128, // 104: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	130, // 105: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	130, // 106: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 107: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	130, // 108: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	130, // 109: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	133, // 110: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	134, // 111: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	137, // 112: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	137, // 113: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	137, // 114: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 115: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	150, // 116: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	148, // 117: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	153, // 118: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 119: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	155, // 120: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	121, // 121: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	155, // 122: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 123: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	109, // 124: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	160, // 125: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	162, // 126: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	163, // 127: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	165, // 128: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	165, // 129: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	165, // 130: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 131: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 132: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	170, // 133: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 134: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 135: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	149, // 136: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	173, // 137: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	150, // 138: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 139: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 140: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	178, // 141: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	177, // 142: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 143: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	187, // 144: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	187, // 145: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	187, // 146: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	184, // 147: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	183, // 148: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	178, // 149: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	182, // 150: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	153, // 151: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	188, // 152: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 153: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 154: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	183, // 155: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 156: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	178, // 157: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	195, // 158: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	195, // 159: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	195, // 160: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	161, // [161:161] is the sub-list for method output_type
-	161, // [161:161] is the sub-list for method input_type
-	161, // [161:161] is the sub-list for extension type_name
-	158, // [158:161] is the sub-list for extension extendee
-	0,   // [0:158] is the sub-list for field type_name
+	162, // 88: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	109, // 89: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	73,  // 90: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	73,  // 91: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	12,  // 92: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	109, // 93: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	109, // 94: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	112, // 95: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	113, // 96: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	114, // 97: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	114, // 98: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	121, // 99: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	115, // 100: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	16,  // 101: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	129, // 102: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	125, // 103: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	129, // 104: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	128, // 105: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	128, // 106: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	130, // 107: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	130, // 108: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 109: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	130, // 110: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	130, // 111: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	133, // 112: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	134, // 113: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	137, // 114: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	137, // 115: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	137, // 116: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 117: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	150, // 118: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	148, // 119: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	153, // 120: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 121: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	155, // 122: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	121, // 123: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	155, // 124: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 125: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	109, // 126: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	163, // 127: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	162, // 128: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	108, // 129: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	163, // 130: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	165, // 131: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	166, // 132: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	168, // 133: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	168, // 134: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	168, // 135: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 136: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 137: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	173, // 138: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 139: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 140: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	149, // 141: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	176, // 142: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	150, // 143: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 144: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 145: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	181, // 146: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	180, // 147: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 148: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	190, // 149: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	190, // 150: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	190, // 151: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	187, // 152: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	186, // 153: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	181, // 154: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	185, // 155: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	153, // 156: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	191, // 157: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 158: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 159: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	186, // 160: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 161: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	181, // 162: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	198, // 163: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	198, // 164: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	198, // 165: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	166, // [166:166] is the sub-list for method output_type
+	166, // [166:166] is the sub-list for method input_type
+	166, // [166:166] is the sub-list for extension type_name
+	163, // [163:166] is the sub-list for extension extendee
+	0,   // [0:163] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -16559,7 +16815,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   194,
+			NumMessages:   197,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

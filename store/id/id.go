@@ -63,6 +63,11 @@ func New(k Kind, now time.Time, rand io.Reader) string {
 	return string(k) + "_" + encoding.EncodeToString(b[:])
 }
 
+// FromHash returns the id of an object that is identified by a hash. Unlike other ids, it holds no time.
+func FromHash(k Kind, hash [32]byte) string {
+	return string(k) + "_" + encoding.EncodeToString(hash[:16])
+}
+
 // LowerBound returns a string that sorts before every id generated at the given time or later, and after all
 // ids generated a millisecond earlier.
 func LowerBound(k Kind, at time.Time) string {

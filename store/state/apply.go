@@ -223,6 +223,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.resolvePendingPolicy(p)
 	case *command.SetQuota:
 		return a.setQuota(p.Quota)
+	case *command.SetTokenIssuer:
+		return a.setTokenIssuer(p.Issuer)
+	case *command.EnrolTokenClient:
+		return a.enrolTokenClient(p.Client)
 	case *command.SetTariff:
 		return a.setTariff(p.Tariff)
 	case *command.SuspendTenant:

@@ -42,6 +42,7 @@ func (g *generator) moves(n int) {
 		{1, g.connectorMove},
 		{1, g.tariffMove},
 		{1, g.suspensionMove},
+		{1, g.tokenMove},
 		{2, g.presenceMove},
 		{3, g.kindMove},
 		{2, g.ticketMove},
@@ -213,7 +214,12 @@ func (g *generator) sessionStep() {
 
 // assignOpenCase makes sure of an assignment, which the random moves are too seldom allowed to make.
 func (g *generator) assignOpenCase() {
-	g.inReview("ses_assigned", triage(2, time.Hour))
+	g.collected("ses_assigned")
+	g.ok(g.submit("ses_assigned"))
+	c := g.complete("ses_assigned", 1, state.InReview)
+	p := decoded[command.Complete](g.t, c)
+	p.Triage, p.Template = triage(2, time.Hour), nil // the run may have retired the template's pack
+	g.ok(g.with(c, p, p.Session, "sub_"+p.Session))
 	g.step(g.assign("ses_assigned", "cli_1", "cli_2"))
 }
 

@@ -122,6 +122,10 @@ func (a *applier) loadCredentialHistory(id string) (createdNs int64, issuers []*
 		if c.GetIssuer() != nil {
 			issuers = append(issuers, c.Issuer)
 		}
+		if c.GetTokenSubject() != "" { // whoever names the issuer's keys can sign a token for any subject
+			t, err := a.loadTenant()
+			return c.CreatedNs, t.GetTokenIssuerSetBy(), err
+		}
 		return c.GetCreatedNs(), append(issuers, c.GetRotatedBy()...), err
 	}
 	u, err := load[command.User](a, users, key(a.Tenant, id))

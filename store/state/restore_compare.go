@@ -187,6 +187,7 @@ func (h *restoreMerger) reportLostRows() error {
 			then, err := loadOptional[command.Client](h.rows, clients, k)
 			switch {
 			case err != nil || c.RevokedNs != 0:
+			case then == nil && c.TokenSubject != "": // mergeTokenClients keeps it
 			case then == nil:
 				h.report.add(clientGone, c.Tenant, c.Id, "The client was created later and is gone. Create it again if it is needed.")
 			case then.Branch != c.Branch:

@@ -48,6 +48,7 @@ var actions = map[command.Type]string{
 	command.Type_SUSPEND_TENANT: "tenant.suspend", command.Type_REQUEST_TENANT_ACTION: "tenant.request",
 	command.Type_SETTLE_TENANT_REQUEST: "tenant.request.approve",
 	command.Type_ADVANCE_CHALLENGE:     "liveness.step", command.Type_ATTEND: "liveness.attend",
+	command.Type_SET_TOKEN_ISSUER: "tenant.change", command.Type_ENROL_TOKEN_CLIENT: "client.token",
 	command.Type_ISSUE_LINK: "session.link.issue", command.Type_REDEEM_LINK: "session.link.redeem",
 	command.Type_CHANGE_TICKET: "consent.record", command.Type_EXTEND_TICKET: "session.link.redeem",
 	command.Type_PROPOSE_TRUST: "trust.propose", command.Type_SETTLE_TRUST: "trust.approve",

@@ -104,6 +104,9 @@ func (s *Service) rotatableClient(ctx context.Context, c access.Caller, client s
 		return nil, problem.New(problem.Forbidden, "only a platform_admin can rotate the key of a platform_admin").WithField("client")
 	case row.RevokedNs != 0:
 		return nil, problem.New(problem.BadValue, "the client was revoked").WithField("client").WithAdvice("create a new client")
+	case row.TokenSubject != "":
+		return nil, problem.New(problem.BadValue, "the client uses access tokens, not an API key").WithField("client").
+			WithAdvice("replace its secret at the identity provider")
 	case len(row.Key) == 0:
 		return nil, problem.New(problem.BadValue, "the client has a certificate, not an API key").WithField("client").
 			WithAdvice("renew the certificate with the same key pair, or create a client for the new one and then revoke this one")

@@ -16,6 +16,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
+	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/problem"
@@ -64,7 +65,7 @@ func (s *Service) CheckProvider(ctx context.Context, c access.Caller, n Provider
 		return nil, err
 	}
 	defer done()
-	asking, cancel := context.WithTimeout(one.transport.clientContext(ctx), 2*providerTimeout) // all requests together must fit into the caller's
+	asking, cancel := context.WithTimeout(one.transport.ClientContext(ctx), 2*idp.Timeout) // all requests together must fit into the caller's
 	defer cancel()
 	if one.Provider, err = oidc.NewProvider(asking, row.Issuer); err != nil {
 		return ProviderFindings{one.discoveryFinding(err)}, ctx.Err()
@@ -132,7 +133,7 @@ func (p *provider) checkDocument(ctx context.Context) (all ProviderFindings) {
 	if p.Claims(&says) != nil || says.Keys == "" || p.Endpoint().AuthURL == "" {
 		return ProviderFindings{{Field: "issuer", Text: "the discovery document lacks jwks_uri or authorization_endpoint"}}
 	}
-	if off := p.transport.skew().Abs(); off > skewAllowed {
+	if off := p.transport.Skew().Abs(); off > skewAllowed {
 		all = append(all, ProviderFinding{"issuer", fmt.Sprintf("the clocks of this node and of the provider differ by %v", off.Round(time.Second)), true})
 	}
 	for _, scope := range p.row.Scopes {
@@ -158,7 +159,7 @@ func (p *provider) fetchKeys(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	answer, err := p.transport.client().Do(r)
+	answer, err := p.transport.Client().Do(r)
 	if err != nil {
 		return err
 	}

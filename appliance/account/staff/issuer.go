@@ -3,12 +3,9 @@ package staff
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"io"
 	"net"
-	"net/http"
 	"os"
 	"slices"
 	"sync"
@@ -18,6 +15,7 @@ import (
 	"golang.org/x/oauth2"
 	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/store/command"
@@ -26,12 +24,8 @@ import (
 )
 
 const (
-	// providerTimeout limits each request. Ten seconds is plenty within a bank's network.
-	providerTimeout = 10 * time.Second
 	// discoveryTTL is how long a provider's discovery document is cached.
 	discoveryTTL = time.Hour
-	// maxProviderResponse limits a response, in bytes. Key sets and discovery documents are a few KB.
-	maxProviderResponse = 1 << 20
 )
 
 // maxProviderRequests limits concurrent requests to providers, which may hang. Further sign-ins are refused.
@@ -62,7 +56,7 @@ type provider struct {
 	row    *command.Provider
 	secret string
 	*oidc.Provider
-	transport *providerTransport
+	transport *idp.Transport
 	asked     time.Time
 }
 
@@ -90,7 +84,7 @@ func (s *Service) discoverProvider(ctx context.Context, tenant string) (*provide
 	if one, err = s.newProvider(t, row); err != nil {
 		return nil, err
 	}
-	if one.Provider, err = oidc.NewProvider(one.transport.clientContext(ctx), row.Issuer); err != nil {
+	if one.Provider, err = oidc.NewProvider(one.transport.ClientContext(ctx), row.Issuer); err != nil {
 		return nil, one.explainError(err)
 	}
 	s.providers.mu.Lock()
@@ -116,7 +110,7 @@ func (s *Service) newProvider(t *command.Tenant, row *command.Provider) (one *pr
 		}
 		one.secret = string(b)
 	}
-	one.transport, err = newProviderTransport(s.Allow, row.Authority, s.Now)
+	one.transport, err = idp.NewTransport(s.Allow, row.Authority, s.Now)
 	return one, err
 }
 
@@ -146,7 +140,7 @@ func (p *provider) oauthConfig(back string) *oauth2.Config {
 
 // exchangeCode exchanges an authorisation code for the user's subject and claims.
 func (p *provider) exchangeCode(ctx context.Context, now func() time.Time, b authRequest, code string) (subject string, of *claims, err error) {
-	ctx = p.transport.clientContext(ctx)
+	ctx = p.transport.ClientContext(ctx)
 	config := p.oauthConfig(b.Back)
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(b.Verifier))
 	if err != nil {
@@ -205,7 +199,7 @@ func (p *provider) explainError(err error) *problem.Problem {
 	var name *net.DNSError
 	var answer *oauth2.RetrieveError
 	var expired *oidc.TokenExpiredError
-	switch off := p.transport.skew(); {
+	switch off := p.transport.Skew(); {
 	case errors.Is(err, egress.ErrForbidden):
 		bad.Detail = fmt.Sprintf("the node may not connect to %s", p.row.Name)
 		bad.Next = "the node's operator can allow the network with 'gatehouse run --provider-allow'"
@@ -215,7 +209,7 @@ func (p *provider) explainError(err error) *problem.Problem {
 	case errors.As(err, &name):
 		bad.Detail = fmt.Sprintf("the node cannot resolve the host name of %s", p.row.Name)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		bad.Detail = fmt.Sprintf("%s did not answer within %v", p.row.Name, providerTimeout)
+		bad.Detail = fmt.Sprintf("%s did not answer within %v", p.row.Name, idp.Timeout)
 	case off.Abs() > skewAllowed && !errors.As(err, &answer), errors.As(err, &expired):
 		bad.Detail = fmt.Sprintf("the clocks of this node and of %s differ by %v", p.row.Name, off.Abs().Round(time.Second))
 		bad.Next = "correct the clock that is wrong, and sign in again"
@@ -223,58 +217,4 @@ func (p *provider) explainError(err error) *problem.Problem {
 		return p.refusal(answer.ErrorCode)
 	}
 	return bad
-}
-
-// providerTransport is an HTTP transport that connects only to allowed networks.
-type providerTransport struct {
-	http.RoundTripper
-	now func() time.Time
-
-	mu  sync.Mutex
-	off time.Duration // offset of our clock from the last response's Date
-}
-
-func newProviderTransport(allow egress.Networks, authority string, now func() time.Time) (*providerTransport, error) {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		return nil, err
-	}
-	roots.AppendCertsFromPEM([]byte(authority))                        // the PEM was validated when it was stored
-	return &providerTransport{now: now, RoundTripper: &http.Transport{ // no Proxy: it would hide the destination
-		DialContext: allow.Dialer(nil).DialContext, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-		DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
-	}}, nil
-}
-
-// clientContext returns a context that makes the OIDC and OAuth2 libraries use this transport.
-func (l *providerTransport) clientContext(ctx context.Context) context.Context {
-	return oidc.ClientContext(ctx, l.client())
-}
-
-func (l *providerTransport) client() *http.Client {
-	return &http.Client{Transport: l, Timeout: providerTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-}
-
-// RoundTrip records the provider's clock offset and limits the size of the response.
-func (l *providerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	a, err := l.RoundTripper.RoundTrip(r)
-	if err != nil {
-		return nil, err
-	}
-	if at, err := http.ParseTime(a.Header.Get("Date")); err == nil {
-		l.mu.Lock()
-		l.off = l.now().Sub(at)
-		l.mu.Unlock()
-	}
-	a.Body = struct {
-		io.Reader
-		io.Closer
-	}{io.LimitReader(a.Body, maxProviderResponse), a.Body}
-	return a, nil
-}
-
-func (l *providerTransport) skew() time.Duration {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.off
 }

@@ -1,17 +1,16 @@
 package staff
 
 import (
+	"cmp"
 	"context"
-	"crypto/x509"
 	"errors"
-	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/coreos/go-oidc/v3/oidc"
-	"google.golang.org/protobuf/proto"
 
+	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
@@ -21,10 +20,8 @@ import (
 )
 
 const (
-	maxIssuer = 2048 // URL length that browsers and proxies accept
-	maxClient = 255  // longer than any provider's client IDs
-	maxGroups = 100
-	maxScopes = 20 // a sign-in needs about four
+	maxClient = 255 // longer than any provider's client IDs
+	maxScopes = 20  // a sign-in needs about four
 )
 
 // ProviderSettings holds the settings of a tenant's identity provider.
@@ -81,7 +78,7 @@ func issuerHost(p *command.Provider) string {
 func (s *Service) providerRow(c access.Caller, n ProviderSettings) (*command.Provider, error) {
 	p := &command.Provider{Tenant: c.Tenant, Issuer: n.Issuer, Client: n.Client, Authority: n.Authority, Claim: n.Claim,
 		CreatedBy: c.Client, CreatedNs: s.Now().UnixNano()}
-	u, err := s.checkIssuer(n.Issuer)
+	u, err := idp.ParseURL("issuer", n.Issuer)
 	if err != nil {
 		return nil, err
 	}
@@ -95,28 +92,13 @@ func (s *Service) providerRow(c access.Caller, n ProviderSettings) (*command.Pro
 		p.Claim = "groups"
 	}
 	switch {
-	case n.Client == "" || len(n.Client) > maxClient || !isVisibleASCII(n.Client):
+	case n.Client == "" || len(n.Client) > maxClient || !idp.IsVisibleASCII(n.Client):
 		return nil, problem.New(problem.BadValue, "client must have 1 to %d visible ASCII characters", maxClient).WithField("client")
-	case len(p.Claim) > maxClient || !isVisibleASCII(p.Claim):
+	case len(p.Claim) > maxClient || !idp.IsVisibleASCII(p.Claim):
 		return nil, problem.New(problem.BadValue, "claim must have at most %d visible ASCII characters", maxClient).WithField("claim")
-	case n.Authority != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(n.Authority)):
-		return nil, problem.New(problem.BadValue, "authority has no certificate in PEM form").WithField("authority")
-	case len(n.Groups) == 0 || len(n.Groups) > maxGroups:
-		return nil, problem.New(problem.BadValue, "groups must list 1 to %d groups with a role", maxGroups).WithField("groups")
 	}
-	for i, g := range n.Groups {
-		kept, err := checkName("groups", g.Name)
-		switch {
-		case err != nil || kept != g.Name || kept == "":
-			return nil, problem.New(problem.BadValue, "the name of a group must be one line of 1 to %d bytes", maxName).WithField("groups")
-		case g.Role == string(access.PlatformAdmin): // otherwise a tenant administrator could appoint a platform_admin
-			return nil, problem.New(problem.BadValue,
-				"no group can have the role platform_admin").WithField("groups").WithAdvice("invite platform administrators by name")
-		case !slices.Contains(access.Roles(), access.Role(g.Role)):
-			return nil, problem.New(problem.BadValue, "there is no role %.40q", g.Role).WithField("groups")
-		case slices.ContainsFunc(n.Groups[:i], func(o *command.Group) bool { return proto.Equal(o, g) }):
-			return nil, problem.New(problem.BadValue, "the group %q is listed twice with the same role", g.Name).WithField("groups")
-		}
+	if err := cmp.Or(idp.CheckAuthority(n.Authority), idp.CheckRoles("groups", n.Groups)); err != nil {
+		return nil, err
 	}
 	p.Groups, p.FormPost = n.Groups, n.FormPost
 	if p.Scopes, err = checkScopes(n.Scopes); err != nil {
@@ -140,7 +122,7 @@ func checkScopes(scopes []string) ([]string, error) {
 	all := []string{oidc.ScopeOpenID}
 	for _, scope := range scopes {
 		// RFC 6749, 3.3 allows commas too, but here they are a mistyped list.
-		if scope == "" || len(scope) > maxClient || !isVisibleASCII(scope) || strings.ContainsAny(scope, `"\,`) {
+		if scope == "" || len(scope) > maxClient || !idp.IsVisibleASCII(scope) || strings.ContainsAny(scope, `"\,`) {
 			return nil, problem.New(problem.BadValue, "%.40q is not a scope: use 1 to %d visible ASCII characters without quotes, backslashes or commas",
 				scope, maxClient).WithField("scopes").WithAdvice("give each scope separately")
 		}
@@ -168,23 +150,6 @@ func providerChangeEvent(c access.Caller, how string) *command.Event {
 	e := proposal.Event(c, audit.TenantChange, "provider", "")
 	e.Facts = map[string]string{"change": "provider " + how}
 	return e
-}
-
-// isVisibleASCII reports whether s has only visible ASCII characters (RFC 6749, appendix A: VSCHAR).
-func isVisibleASCII(s string) bool {
-	return !strings.ContainsFunc(s, func(r rune) bool { return r <= ' ' || r >= 0x7f })
-}
-
-func (s *Service) checkIssuer(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
-	if err != nil || u.Hostname() == "" || len(text) > maxIssuer || !isVisibleASCII(text) || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, problem.New(problem.BadValue, "issuer must be an address such as https://login.bank.example/realms/staff").WithField("issuer")
-	}
-	a, err := netip.ParseAddr(u.Hostname())
-	if local := u.Hostname() == "localhost" || err == nil && a.IsLoopback(); u.Scheme != "https" && !(u.Scheme == "http" && local) {
-		return nil, problem.New(problem.BadValue, "issuer must begin with https://").WithField("issuer")
-	}
-	return u, nil
 }
 
 // providerSecret returns the new secret, encrypted. If none is given, it returns the current one, provided

@@ -64,6 +64,7 @@ func RolesFor(operation string) []Role {
 const (
 	ByKey         = "key"
 	ByCertificate = "certificate"
+	ByToken       = "token" // an OAuth2 access token
 	ByCode        = "code"
 	ByTicket      = "ticket" // a customer on the capture page
 	ByNothing     = "none"

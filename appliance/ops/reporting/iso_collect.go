@@ -193,7 +193,8 @@ func (s *Service) addClients(_ context.Context, c access.Caller, r *ISO) error {
 		for _, row := range rows {
 			a := Account{Actor: Actor{row.Id, row.Name}, Roles: []access.Role{}, State: staff.IsActive, CreatedAt: timeFromNs(row.CreatedNs),
 				EndedAt: timeFromNs(row.RevokedNs), RotatedAt: timeFromNs(row.RotatedNs),
-				Methods: setKeys(map[string]bool{access.ByKey: len(row.Key) > 0, access.ByCertificate: len(row.Certificate) > 0})}
+				Methods: setKeys(map[string]bool{access.ByKey: len(row.Key) > 0, access.ByCertificate: len(row.Certificate) > 0,
+					access.ByToken: row.TokenSubject != ""})}
 			if row.RevokedNs != 0 {
 				a.State = "revoked"
 			}

@@ -98,7 +98,7 @@ func (r *ISO) accountBlocks() []document.Block {
 
 func accountsTable(all []Account) document.Table {
 	names := map[string]string{access.ByAuthenticator: "Password and authenticator", access.ByPasskey: "Passkey", access.ByProvider: "Single sign-on",
-		access.ByKey: "API key", access.ByCertificate: "Client certificate", access.ByDemo: "Link of the demo"}
+		access.ByKey: "API key", access.ByCertificate: "Client certificate", access.ByToken: "OAuth2 access token", access.ByDemo: "Link of the demo"}
 	t := table("", "Name", "Roles", "Authentication", "Created", "Status")
 	for _, a := range all {
 		var roles, methods []string

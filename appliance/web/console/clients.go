@@ -48,7 +48,7 @@ func (v *requestContext) clientsPage() (*ui.Clients, error) {
 }
 
 func clientView(row *command.Client, now time.Time) ui.Client {
-	c := ui.Client{ID: row.Id, Name: row.Name, Branch: row.Branch, Certificate: len(row.Certificate) > 0,
+	c := ui.Client{ID: row.Id, Name: row.Name, Branch: row.Branch, Certificate: len(row.Certificate) > 0, TokenSubject: row.TokenSubject,
 		Created: timeFromNs(row.CreatedNs), Rotated: timeFromNs(row.RotatedNs), Revoked: timeFromNs(row.RevokedNs)}
 	for _, r := range row.Roles {
 		c.Roles = append(c.Roles, roleName(access.Role(r)))

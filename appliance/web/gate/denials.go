@@ -28,8 +28,12 @@ type denialRecorder struct {
 // recordUnknownCredential records at most one event in ten seconds, across all callers.
 func (d *denialRecorder) recordUnknownCredential(c access.Caller) {
 	d.metrics.CountDenied("credential")
+	reason := "unknown_credential"
+	if c.Authn == access.ByToken {
+		reason = "invalid_token"
+	}
 	if d.allow(d.now()) {
-		d.record(c, audit.AuthDeny, "unknown_credential")
+		d.record(c, audit.AuthDeny, reason)
 	}
 }
 

@@ -47,7 +47,7 @@ func clientResponse(c *command.Client) api.Client {
 	if len(c.Certificate) > 0 {
 		out.Credential = api.ClientCredentialCertificate
 	}
-	out.RotatedAt = optionalTime(c.RotatedNs)
+	out.RotatedAt, out.TokenSubject = optionalTime(c.RotatedNs), ptrOrNil(c.TokenSubject)
 	if n := len(c.OldKeys); n > 0 && c.RevokedNs == 0 {
 		out.OverlapEndsAt = optionalTime(c.OldKeys[n-1].UntilNs) // the newest ends last
 	}

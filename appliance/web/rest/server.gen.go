@@ -464,6 +464,15 @@ type ServerInterface interface {
 	// SetQuota Limit what a tenant may use, or reserve workers for it
 	// (PUT /v1/tenants/{tenant}/quota)
 	SetQuota(w http.ResponseWriter, r *http.Request, tenant TenantID)
+	// RemoveTokenIssuer Stop accepting access tokens
+	// (DELETE /v1/token-issuer)
+	RemoveTokenIssuer(w http.ResponseWriter, r *http.Request)
+	// GetTokenIssuer The issuer whose OAuth2 access tokens the tenant accepts
+	// (GET /v1/token-issuer)
+	GetTokenIssuer(w http.ResponseWriter, r *http.Request)
+	// SetTokenIssuer Accept the OAuth2 access tokens (JWT) of an issuer
+	// (PUT /v1/token-issuer)
+	SetTokenIssuer(w http.ResponseWriter, r *http.Request)
 	// GetTrust The trust store, with what its pending change would add and remove
 	// (GET /v1/trust)
 	GetTrust(w http.ResponseWriter, r *http.Request)
@@ -6067,6 +6076,48 @@ func (siw *ServerInterfaceWrapper) SetQuota(w http.ResponseWriter, r *http.Reque
 	handler.ServeHTTP(w, r)
 }
 
+// RemoveTokenIssuer operation middleware
+func (siw *ServerInterfaceWrapper) RemoveTokenIssuer(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.RemoveTokenIssuer(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// GetTokenIssuer operation middleware
+func (siw *ServerInterfaceWrapper) GetTokenIssuer(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetTokenIssuer(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// SetTokenIssuer operation middleware
+func (siw *ServerInterfaceWrapper) SetTokenIssuer(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetTokenIssuer(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // GetTrust operation middleware
 func (siw *ServerInterfaceWrapper) GetTrust(w http.ResponseWriter, r *http.Request) {
 
@@ -7010,6 +7061,9 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants", wrapper.ListTenants)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants", wrapper.CreateTenant)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/quota", wrapper.SetQuota)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/token-issuer", wrapper.RemoveTokenIssuer)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/token-issuer", wrapper.GetTokenIssuer)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/token-issuer", wrapper.SetTokenIssuer)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/trust", wrapper.GetTrust)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/trust", wrapper.ChangeTrust)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/trust/approval", wrapper.ApproveTrust)

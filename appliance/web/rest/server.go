@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"time"
 
+	"gatehouse/appliance/account/accesstoken"
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
@@ -59,6 +60,7 @@ type Config struct {
 	AuditLog *auditlog.Service
 	Webhooks *webhook.Notifier
 	Staff    *staff.Service
+	Tokens   *accesstoken.Service
 	Backup   *archiver.Archiver
 	Members  *membership.Service
 	Keys     *keyrotation.Rotator

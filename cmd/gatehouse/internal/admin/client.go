@@ -13,7 +13,7 @@ import (
 )
 
 func ClientCommands() []cli.Command {
-	return []cli.Command{
+	return append([]cli.Command{
 		{
 			Name: "client create", Args: "--name NAME --role ROLE [--role ROLE…]", Online: true, Summary: "create an API client",
 			Manual: `
@@ -90,7 +90,7 @@ Example:
 				}
 			},
 		},
-	}
+	}, tokenIssuerCommands()...)
 }
 
 func setBranch(ctx context.Context, c *cli.Call, args []string) error {
@@ -156,7 +156,11 @@ func describeClients(all *api.Clients) string {
 		if c.RevokedAt != nil {
 			state = "revoked " + cli.FormatTime(*c.RevokedAt)
 		}
-		fmt.Fprintf(&w, "%s  %-11s  %-31s  %s  %s", c.Id, c.Credential, state, cli.OneLine(c.Name), cli.JoinCommas(c.Roles))
+		credential := string(c.Credential)
+		if c.TokenSubject != nil {
+			credential = "token"
+		}
+		fmt.Fprintf(&w, "%s  %-11s  %-31s  %s  %s", c.Id, credential, state, cli.OneLine(c.Name), cli.JoinCommas(c.Roles))
 		if c.Branch != nil {
 			fmt.Fprintf(&w, "  branch %s", cli.OneLine(*c.Branch))
 		}

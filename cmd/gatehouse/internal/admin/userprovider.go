@@ -75,14 +75,7 @@ Example:
 				})
 				formPost := fs.Bool("form-post", false, "have the provider answer with a form (response_mode=form_post), as AD FS needs")
 				check := fs.Bool("check", false, "only try the settings from the node, and store nothing")
-				fs.Func("group", "map a group to a role, as `NAME=ROLE`; may be repeated", func(s string) error {
-					i := strings.LastIndex(s, "=") // a group name may contain "="
-					if i < 1 || !api.Role(s[i+1:]).Valid() {
-						return fmt.Errorf("%q is not of the form NAME=ROLE with an existing role", s)
-					}
-					p.Groups = append(p.Groups, api.ProviderGroup{Name: s[:i], Role: api.Role(s[i+1:])})
-					return nil
-				})
+				fs.Func("group", "map a group to a role, as `NAME=ROLE`; may be repeated", appendMapping(&p.Groups))
 				return func(ctx context.Context, c *cli.Call, args []string) error {
 					if len(args) > 0 || p.Issuer == "" || p.Client == "" || len(p.Groups) == 0 {
 						return fmt.Errorf("%w: requires --issuer URL, --client ID and --group NAME=ROLE", cli.ErrUsage)
@@ -123,6 +116,18 @@ Example:
 			Flags: simpleAction(func(ctx context.Context, n *client.Client) (*api.Provider, error) { return n.RemoveProvider(ctx) },
 				func(p *api.Provider) string { return fmt.Sprintf("Provider %s: removed\n", cli.OneLine(p.Name)) }),
 		},
+	}
+}
+
+// appendMapping returns the parser of a flag of the form NAME=ROLE.
+func appendMapping(to *[]api.ProviderGroup) func(string) error {
+	return func(s string) error {
+		i := strings.LastIndex(s, "=") // a name may contain "="
+		if i < 1 || !api.Role(s[i+1:]).Valid() {
+			return fmt.Errorf("%q is not of the form NAME=ROLE with an existing role", s)
+		}
+		*to = append(*to, api.ProviderGroup{Name: s[:i], Role: api.Role(s[i+1:])})
+		return nil
 	}
 }
 

@@ -1,0 +1,108 @@
+package state
+
+import (
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+)
+
+// setTokenIssuer replaces or removes the issuer whose access tokens the tenant accepts. Issuer and audience
+// select the tenant of a token, so no two tenants may share both.
+func (a *applier) setTokenIssuer(next *command.TokenIssuer) error {
+	t, err := a.loadTenant()
+	if err != nil {
+		return err
+	}
+	if next != nil {
+		if err := a.checkTokenIssuer(next); err != nil {
+			return err
+		}
+		if by := a.actorAsIssuer(); by != nil {
+			t.TokenIssuerSetBy = appendIssuer(t.TokenIssuerSetBy, by)
+		}
+	}
+	t.TokenIssuer, a.answer.Id = next, a.Tenant
+	return a.store(tenants, key(a.Tenant), t)
+}
+
+func (a *applier) checkTokenIssuer(next *command.TokenIssuer) (err error) {
+	if next.Issuer == "" || next.Audience == "" || slices.ContainsFunc(next.Roles, func(g *command.Group) bool { return g.Role == PlatformAdmin }) {
+		return refuse(Malformed)
+	}
+	a.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		var other *command.Tenant
+		if other, err = load[command.Tenant](a, tenants, k); err != nil {
+			return false
+		}
+		if o := other.TokenIssuer; other.Id != a.Tenant && o.GetIssuer() == next.Issuer && o.GetAudience() == next.Audience {
+			err = refuse(Exists)
+		}
+		return err == nil
+	})
+	return err
+}
+
+// enrolTokenClient gives a token's subject a client, so that it can be audited, listed and revoked like any
+// other. The row collects every role that the subject's tokens have had. It grants none of them.
+func (a *applier) enrolTokenClient(seen *command.Client) error {
+	if seen.GetTokenSubject() == "" || len(seen.Key)+len(seen.Certificate) > 0 || slices.Contains(seen.Roles, PlatformAdmin) {
+		return refuse(Malformed)
+	}
+	c, err := load[command.Client](a, clients, key(a.Tenant, seen.Id))
+	switch {
+	case errors.Is(err, ErrNotFound):
+		return a.createClient(a.Tenant, seen)
+	case err != nil:
+		return err
+	case c.RevokedNs != 0 || c.TokenSubject != seen.TokenSubject:
+		return refuse(NoClient)
+	}
+	a.answer.Id = c.Id
+	known := len(c.Roles)
+	for _, role := range seen.Roles {
+		if !slices.Contains(c.Roles, role) {
+			c.Roles = append(c.Roles, role)
+		}
+	}
+	if len(c.Roles) == known {
+		a.Events = nil // another request was first
+		return nil
+	}
+	return a.store(clients, key(a.Tenant, c.Id), c)
+}
+
+// mergeTokenClients keeps the token clients that appeared after the restored time. Without its row, a revoked
+// one would be enrolled again by its next token.
+func (h *restoreMerger) mergeTokenClients() error {
+	return eachRow(h.newestRows, clients, func(k []byte, c *command.Client) error {
+		if c.TokenSubject == "" || h.rows.get(clients, k) != nil {
+			return nil
+		}
+		if c.RevokedNs != 0 {
+			h.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
+		} else {
+			h.report.add(clientKept, c.Tenant, c.Id, "The client first sent an access token later. Its tokens still work.")
+		}
+		a := h.newApplier(c.Tenant)
+		a.put(clients, k, h.newestRows.get(clients, k))
+		return h.flushWrites(&a.tx)
+	})
+}
+
+// reportTokenIssuers reports the issuers that were changed later. The newest applies, because an earlier one may
+// have been replaced for having leaked its keys.
+func (h *restoreMerger) reportTokenIssuers() error {
+	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		then, err := loadOptional[command.Tenant](h.rows, tenants, k)
+		trusted := func(t *command.Tenant) *command.Tenant {
+			return &command.Tenant{TokenIssuer: t.TokenIssuer, TokenIssuerSetBy: t.TokenIssuerSetBy}
+		}
+		if then != nil && !proto.Equal(trusted(then), trusted(now)) {
+			h.report.add(tenantKept, now.Id, "", "The issuer of access tokens was set or removed later. The newest settings apply.")
+		}
+		return err
+	})
+}
