@@ -221,6 +221,11 @@ const (
 	TenantRequestWithdraw Action = "tenant.request.withdraw"
 	TenantResume          Action = "tenant.resume"
 
+	TierChange Action = "tier.change"
+	TierDelete Action = "tier.delete"
+	TierMove   Action = "tier.move"
+	TierReport Action = "tier.report"
+
 	TrustApprove Action = "trust.approve"
 	TrustPropose Action = "trust.propose"
 	TrustReject  Action = "trust.reject"
@@ -423,6 +428,10 @@ var actionDescriptions = []actionDescription{
 	{action: TenantRequestWithdraw, text: "a request to export or delete a tenant was withdrawn", since: 5},
 	{action: TenantResume, text: "a suspended tenant was resumed", since: 5},
 	{action: TenantSuspend, text: "a tenant was suspended"},
+	{action: TierChange, text: "the storage tier was enabled, changed or disabled", category: CategorySettings, since: 5},
+	{action: TierDelete, text: "pictures were deleted from the storage tier", since: 5},
+	{action: TierMove, text: "pictures were moved to the storage tier or back", since: 5},
+	{action: TierReport, text: "the storage tier was scrubbed, or a problem with it began or ended", since: 5},
 	{action: TrustApprove, text: "a change of the trust store was approved by a second person", since: 5},
 	{action: TrustPropose, text: "a change of the trust store was proposed", since: 5},
 	{action: TrustReject, text: "a proposed change of the trust store was rejected", since: 5},

@@ -67,26 +67,30 @@ const (
 	Type_ESCALATE_CASE           Type = 37 // to compliance
 	Type_ADD_WEBHOOK             Type = 38
 	Type_CHANGE_WEBHOOK          Type = 39
-	Type_REMOVE_WEBHOOK          Type = 40 // with all that waits for it
-	Type_SETTLE_NOTICES          Type = 41 // what was delivered, and what was given up
-	Type_RESEND_NOTICES          Type = 42 // what was given up is sent again
-	Type_REOPEN_CASE             Type = 43 // what was decided is open again
-	Type_RETAKE_CASE             Type = 44 // a person needs other pictures
-	Type_ENTER_IDENTITY          Type = 45 // a reviewer types the name that could not be read
-	Type_SAVE_USER               Type = 47 // somebody who signs in, and the browser where that is
-	Type_END_LOGINS              Type = 48 // somebody is signed out, in one browser or in all
-	Type_NOTE_LOGINS             Type = 49 // which are in use
-	Type_SLOW_SIGNIN             Type = 50 // a name was given too many wrong passwords
-	Type_SET_PROVIDER            Type = 51 // who signs in a tenant's staff for it
-	Type_SET_BACKUP              Type = 60 // where the archive is, and what opens it
-	Type_RENEW_SHARDS            Type = 61 // their people get other keys, so that earlier ones can end
-	Type_REWRAP_SUBJECTS         Type = 62 // some of them have
-	Type_END_RENEWAL             Type = 63 // the earlier keys are destroyed
-	Type_NOTE_WIPED              Type = 64 // a node has nothing left of them
-	Type_ROTATE_KEYS             Type = 65 // all that there are now are to be replaced
-	Type_RESEAL                  Type = 66 // rows are sealed under other keys
-	Type_SET_RETENTION           Type = 70 // how long a tenant's data is kept
-	Type_SET_HOLD                Type = 71 // nothing of a person or session is deleted
+	Type_REMOVE_WEBHOOK          Type = 40  // with all that waits for it
+	Type_SETTLE_NOTICES          Type = 41  // what was delivered, and what was given up
+	Type_RESEND_NOTICES          Type = 42  // what was given up is sent again
+	Type_REOPEN_CASE             Type = 43  // what was decided is open again
+	Type_RETAKE_CASE             Type = 44  // a person needs other pictures
+	Type_ENTER_IDENTITY          Type = 45  // a reviewer types the name that could not be read
+	Type_SAVE_USER               Type = 47  // somebody who signs in, and the browser where that is
+	Type_END_LOGINS              Type = 48  // somebody is signed out, in one browser or in all
+	Type_NOTE_LOGINS             Type = 49  // which are in use
+	Type_SLOW_SIGNIN             Type = 50  // a name was given too many wrong passwords
+	Type_SET_PROVIDER            Type = 51  // who signs in a tenant's staff for it
+	Type_SET_BACKUP              Type = 60  // where the archive is, and what opens it
+	Type_SET_TIER                Type = 210 // where old pictures go
+	Type_MOVE_PICTURES           Type = 211 // they are in a tier's target now, or back on the nodes
+	Type_SETTLE_TIER             Type = 212 // they were deleted from a target
+	Type_REPORT_TIER             Type = 213 // what the leader has found there
+	Type_RENEW_SHARDS            Type = 61  // their people get other keys, so that earlier ones can end
+	Type_REWRAP_SUBJECTS         Type = 62  // some of them have
+	Type_END_RENEWAL             Type = 63  // the earlier keys are destroyed
+	Type_NOTE_WIPED              Type = 64  // a node has nothing left of them
+	Type_ROTATE_KEYS             Type = 65  // all that there are now are to be replaced
+	Type_RESEAL                  Type = 66  // rows are sealed under other keys
+	Type_SET_RETENTION           Type = 70  // how long a tenant's data is kept
+	Type_SET_HOLD                Type = 71  // nothing of a person or session is deleted
 	Type_CLEAR_HOLD              Type = 72
 	Type_SET_RELATIONSHIP        Type = 73 // whether a person is the bank's customer
 	Type_IMPORT_LIST             Type = 80 // a screening list, which is not in force yet
@@ -182,6 +186,10 @@ var (
 		50:  "SLOW_SIGNIN",
 		51:  "SET_PROVIDER",
 		60:  "SET_BACKUP",
+		210: "SET_TIER",
+		211: "MOVE_PICTURES",
+		212: "SETTLE_TIER",
+		213: "REPORT_TIER",
 		61:  "RENEW_SHARDS",
 		62:  "REWRAP_SUBJECTS",
 		63:  "END_RENEWAL",
@@ -282,6 +290,10 @@ var (
 		"SLOW_SIGNIN":             50,
 		"SET_PROVIDER":            51,
 		"SET_BACKUP":              60,
+		"SET_TIER":                210,
+		"MOVE_PICTURES":           211,
+		"SETTLE_TIER":             212,
+		"REPORT_TIER":             213,
 		"RENEW_SHARDS":            61,
 		"REWRAP_SUBJECTS":         62,
 		"END_RENEWAL":             63,
@@ -12621,6 +12633,465 @@ func (x *Group) GetRole() string {
 	return ""
 }
 
+// SetTier does one of three things: it enables or changes the storage tier, disables it, or forgets a former target.
+type SetTier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Target        *TierTarget            `protobuf:"bytes,1,opt,name=target,proto3" json:"target,omitempty"`
+	AfterNs       int64                  `protobuf:"varint,2,opt,name=after_ns,json=afterNs,proto3" json:"after_ns,omitempty"`
+	Disable       bool                   `protobuf:"varint,3,opt,name=disable,proto3" json:"disable,omitempty"`
+	Forget        uint32                 `protobuf:"varint,4,opt,name=forget,proto3" json:"forget,omitempty"` // number of a former target
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTier) Reset() {
+	*x = SetTier{}
+	mi := &file_command_proto_msgTypes[163]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTier) ProtoMessage() {}
+
+func (x *SetTier) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[163]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
+func (*SetTier) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{163}
+}
+
+func (x *SetTier) GetTarget() *TierTarget {
+	if x != nil {
+		return x.Target
+	}
+	return nil
+}
+
+func (x *SetTier) GetAfterNs() int64 {
+	if x != nil {
+		return x.AfterNs
+	}
+	return 0
+}
+
+func (x *SetTier) GetDisable() bool {
+	if x != nil {
+		return x.Disable
+	}
+	return false
+}
+
+func (x *SetTier) GetForget() uint32 {
+	if x != nil {
+		return x.Forget
+	}
+	return 0
+}
+
+// Tier is the configuration of the storage tier.
+type Tier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Targets       []*TierTarget          `protobuf:"bytes,1,rep,name=targets,proto3" json:"targets,omitempty"`                 // the current one, and former ones that are not empty yet
+	Current       uint32                 `protobuf:"varint,2,opt,name=current,proto3" json:"current,omitempty"`                // its number; 0: the tier is disabled
+	Last          uint32                 `protobuf:"varint,3,opt,name=last,proto3" json:"last,omitempty"`                      // the highest number given so far
+	AfterNs       int64                  `protobuf:"varint,4,opt,name=after_ns,json=afterNs,proto3" json:"after_ns,omitempty"` // how long after the end of its session a picture moves
+	Revision      uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`              // the entry of the last SET_TIER
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Tier) Reset() {
+	*x = Tier{}
+	mi := &file_command_proto_msgTypes[164]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Tier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Tier) ProtoMessage() {}
+
+func (x *Tier) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[164]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Tier.ProtoReflect.Descriptor instead.
+func (*Tier) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{164}
+}
+
+func (x *Tier) GetTargets() []*TierTarget {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+func (x *Tier) GetCurrent() uint32 {
+	if x != nil {
+		return x.Current
+	}
+	return 0
+}
+
+func (x *Tier) GetLast() uint32 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
+func (x *Tier) GetAfterNs() int64 {
+	if x != nil {
+		return x.AfterNs
+	}
+	return 0
+}
+
+func (x *Tier) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+// TierTarget is a folder or a store that holds pictures.
+type TierTarget struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        uint32                 `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"` // set by the state
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`          // random; the target's claim file has it too
+	Address       string                 `protobuf:"bytes,3,opt,name=address,proto3" json:"address,omitempty"`
+	Access        []byte                 `protobuf:"bytes,4,opt,name=access,proto3" json:"access,omitempty"`      // to an object store, sealed under the key-ring
+	Detached      bool                   `protobuf:"varint,5,opt,name=detached,proto3" json:"detached,omitempty"` // the cluster only reads from it; set by the state
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TierTarget) Reset() {
+	*x = TierTarget{}
+	mi := &file_command_proto_msgTypes[165]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TierTarget) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TierTarget) ProtoMessage() {}
+
+func (x *TierTarget) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[165]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
+func (*TierTarget) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{165}
+}
+
+func (x *TierTarget) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *TierTarget) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *TierTarget) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *TierTarget) GetAccess() []byte {
+	if x != nil {
+		return x.Access
+	}
+	return nil
+}
+
+func (x *TierTarget) GetDetached() bool {
+	if x != nil {
+		return x.Detached
+	}
+	return false
+}
+
+// TierBatch names pictures of one target.
+type TierBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Target        uint32                 `protobuf:"varint,1,opt,name=target,proto3" json:"target,omitempty"` // 0: the nodes
+	Blobs         []string               `protobuf:"bytes,2,rep,name=blobs,proto3" json:"blobs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TierBatch) Reset() {
+	*x = TierBatch{}
+	mi := &file_command_proto_msgTypes[166]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TierBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TierBatch) ProtoMessage() {}
+
+func (x *TierBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[166]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
+func (*TierBatch) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{166}
+}
+
+func (x *TierBatch) GetTarget() uint32 {
+	if x != nil {
+		return x.Target
+	}
+	return 0
+}
+
+func (x *TierBatch) GetBlobs() []string {
+	if x != nil {
+		return x.Blobs
+	}
+	return nil
+}
+
+// TieredBlob is a picture that has left the nodes.
+type TieredBlob struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Target        uint32                 `protobuf:"varint,1,opt,name=target,proto3" json:"target,omitempty"`
+	Stored        int64                  `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"` // bytes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TieredBlob) Reset() {
+	*x = TieredBlob{}
+	mi := &file_command_proto_msgTypes[167]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TieredBlob) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TieredBlob) ProtoMessage() {}
+
+func (x *TieredBlob) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[167]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
+func (*TieredBlob) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{167}
+}
+
+func (x *TieredBlob) GetTarget() uint32 {
+	if x != nil {
+		return x.Target
+	}
+	return 0
+}
+
+func (x *TieredBlob) GetStored() int64 {
+	if x != nil {
+		return x.Stored
+	}
+	return 0
+}
+
+// TierUsage counts what one target holds.
+type TierUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pictures      int64                  `protobuf:"varint,1,opt,name=pictures,proto3" json:"pictures,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Deletions     int64                  `protobuf:"varint,3,opt,name=deletions,proto3" json:"deletions,omitempty"` // pictures that wait to be deleted from it
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TierUsage) Reset() {
+	*x = TierUsage{}
+	mi := &file_command_proto_msgTypes[168]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TierUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TierUsage) ProtoMessage() {}
+
+func (x *TierUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[168]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
+func (*TierUsage) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{168}
+}
+
+func (x *TierUsage) GetPictures() int64 {
+	if x != nil {
+		return x.Pictures
+	}
+	return 0
+}
+
+func (x *TierUsage) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *TierUsage) GetDeletions() int64 {
+	if x != nil {
+		return x.Deletions
+	}
+	return 0
+}
+
+// TierReport is what the leader last had to say about the tier.
+type TierReport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Problem       string                 `protobuf:"bytes,1,opt,name=problem,proto3" json:"problem,omitempty"`                          // empty: none
+	ScrubbedNs    int64                  `protobuf:"varint,2,opt,name=scrubbed_ns,json=scrubbedNs,proto3" json:"scrubbed_ns,omitempty"` // when the last complete scrub ended
+	Repaired      int64                  `protobuf:"varint,3,opt,name=repaired,proto3" json:"repaired,omitempty"`                       // copies that it replaced
+	Lost          int64                  `protobuf:"varint,4,opt,name=lost,proto3" json:"lost,omitempty"`                               // pictures of which neither the tier nor a backup had an intact copy
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TierReport) Reset() {
+	*x = TierReport{}
+	mi := &file_command_proto_msgTypes[169]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TierReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TierReport) ProtoMessage() {}
+
+func (x *TierReport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[169]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
+func (*TierReport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{169}
+}
+
+func (x *TierReport) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *TierReport) GetScrubbedNs() int64 {
+	if x != nil {
+		return x.ScrubbedNs
+	}
+	return 0
+}
+
+func (x *TierReport) GetRepaired() int64 {
+	if x != nil {
+		return x.Repaired
+	}
+	return 0
+}
+
+func (x *TierReport) GetLost() int64 {
+	if x != nil {
+		return x.Lost
+	}
+	return 0
+}
+
 // SetBackup replaces or disables one of the cluster's two backups.
 type SetBackup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -12633,7 +13104,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12645,7 +13116,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12658,7 +13129,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -12698,7 +13169,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12710,7 +13181,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12723,7 +13194,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Backup) GetTarget() string {
@@ -12787,7 +13258,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12799,7 +13270,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12812,7 +13283,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -12838,7 +13309,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12850,7 +13321,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12863,7 +13334,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -12885,7 +13356,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12897,7 +13368,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12910,7 +13381,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -12947,7 +13418,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12959,7 +13430,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12972,7 +13443,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -13012,7 +13483,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13024,7 +13495,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13037,7 +13508,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -13098,7 +13569,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13110,7 +13581,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13123,7 +13594,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -13142,7 +13613,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13154,7 +13625,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13167,7 +13638,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -13193,7 +13664,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13205,7 +13676,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13218,7 +13689,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Hold) GetTenant() string {
@@ -13281,7 +13752,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13293,7 +13764,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13306,7 +13777,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -13353,7 +13824,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13365,7 +13836,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13378,7 +13849,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Policy) GetTenant() string {
@@ -13485,7 +13956,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13497,7 +13968,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13510,7 +13981,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Connector) GetName() string {
@@ -13552,7 +14023,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13564,7 +14035,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13577,7 +14048,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -13606,7 +14077,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13618,7 +14089,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13631,7 +14102,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -13673,7 +14144,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13685,7 +14156,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13698,7 +14169,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -13779,7 +14250,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13791,7 +14262,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13804,7 +14275,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -13863,7 +14334,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13875,7 +14346,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13888,7 +14359,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -13940,7 +14411,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13952,7 +14423,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13965,7 +14436,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Quota) GetTenant() string {
@@ -14016,7 +14487,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14028,7 +14499,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14041,7 +14512,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -14092,7 +14563,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14104,7 +14575,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14117,7 +14588,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *List) GetTenant() string {
@@ -14208,7 +14679,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14220,7 +14691,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14233,7 +14704,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -14261,7 +14732,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14273,7 +14744,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14286,7 +14757,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -14320,7 +14791,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14332,7 +14803,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14345,7 +14816,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -14422,7 +14893,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14434,7 +14905,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14447,7 +14918,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Raised) GetSession() string {
@@ -14523,7 +14994,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14535,7 +15006,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14548,7 +15019,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -14590,7 +15061,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14602,7 +15073,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14615,7 +15086,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *ListVersion) GetId() string {
@@ -14791,7 +15262,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14803,7 +15274,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14816,7 +15287,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListFile) GetName() string {
@@ -14866,7 +15337,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14878,7 +15349,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14891,7 +15362,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -16079,7 +16550,43 @@ const file_command_proto_rawDesc = "" +
 	"created_ns\x18\t \x01(\x03R\tcreatedNs\"/\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
-	"\x04role\x18\x02 \x01(\tR\x04role\"p\n" +
+	"\x04role\x18\x02 \x01(\tR\x04role\"\x8d\x01\n" +
+	"\aSetTier\x125\n" +
+	"\x06target\x18\x01 \x01(\v2\x1d.gatehouse.command.TierTargetR\x06target\x12\x19\n" +
+	"\bafter_ns\x18\x02 \x01(\x03R\aafterNs\x12\x18\n" +
+	"\adisable\x18\x03 \x01(\bR\adisable\x12\x16\n" +
+	"\x06forget\x18\x04 \x01(\rR\x06forget\"\xa4\x01\n" +
+	"\x04Tier\x127\n" +
+	"\atargets\x18\x01 \x03(\v2\x1d.gatehouse.command.TierTargetR\atargets\x12\x18\n" +
+	"\acurrent\x18\x02 \x01(\rR\acurrent\x12\x12\n" +
+	"\x04last\x18\x03 \x01(\rR\x04last\x12\x19\n" +
+	"\bafter_ns\x18\x04 \x01(\x03R\aafterNs\x12\x1a\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\"\x82\x01\n" +
+	"\n" +
+	"TierTarget\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\rR\x06number\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
+	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x16\n" +
+	"\x06access\x18\x04 \x01(\fR\x06access\x12\x1a\n" +
+	"\bdetached\x18\x05 \x01(\bR\bdetached\"9\n" +
+	"\tTierBatch\x12\x16\n" +
+	"\x06target\x18\x01 \x01(\rR\x06target\x12\x14\n" +
+	"\x05blobs\x18\x02 \x03(\tR\x05blobs\"<\n" +
+	"\n" +
+	"TieredBlob\x12\x16\n" +
+	"\x06target\x18\x01 \x01(\rR\x06target\x12\x16\n" +
+	"\x06stored\x18\x02 \x01(\x03R\x06stored\"[\n" +
+	"\tTierUsage\x12\x1a\n" +
+	"\bpictures\x18\x01 \x01(\x03R\bpictures\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1c\n" +
+	"\tdeletions\x18\x03 \x01(\x03R\tdeletions\"w\n" +
+	"\n" +
+	"TierReport\x12\x18\n" +
+	"\aproblem\x18\x01 \x01(\tR\aproblem\x12\x1f\n" +
+	"\vscrubbed_ns\x18\x02 \x01(\x03R\n" +
+	"scrubbedNs\x12\x1a\n" +
+	"\brepaired\x18\x03 \x01(\x03R\brepaired\x12\x12\n" +
+	"\x04lost\x18\x04 \x01(\x03R\x04lost\"p\n" +
 	"\tSetBackup\x121\n" +
 	"\x06backup\x18\x01 \x01(\v2\x19.gatehouse.command.BackupR\x06backup\x12\x16\n" +
 	"\x06second\x18\x02 \x01(\bR\x06second\x12\x18\n" +
@@ -16285,7 +16792,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xf7\x1d\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\x99\x1f\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -16347,7 +16854,12 @@ const file_command_proto_rawDesc = "" +
 	"SlowSignin\x12%\n" +
 	"\fSET_PROVIDER\x103\x1a\x13\x88\xb5\x18\x04\x92\xb5\x18\vSetProvider\x12%\n" +
 	"\n" +
-	"SET_BACKUP\x10<\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\tSetBackup\x98\xb5\x18\x01\x12)\n" +
+	"SET_BACKUP\x10<\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\tSetBackup\x98\xb5\x18\x01\x12\"\n" +
+	"\bSET_TIER\x10\xd2\x01\x1a\x13\x88\xb5\x18\x05\x92\xb5\x18\aSetTier\x98\xb5\x18\x01\x12)\n" +
+	"\rMOVE_PICTURES\x10\xd3\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\tTierBatch\x98\xb5\x18\x01\x12'\n" +
+	"\vSETTLE_TIER\x10\xd4\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\tTierBatch\x98\xb5\x18\x01\x12(\n" +
+	"\vREPORT_TIER\x10\xd5\x01\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\n" +
+	"TierReport\x98\xb5\x18\x01\x12)\n" +
 	"\fRENEW_SHARDS\x10=\x1a\x17\x88\xb5\x18\x04\x92\xb5\x18\vRenewShards\x98\xb5\x18\x01\x12/\n" +
 	"\x0fREWRAP_SUBJECTS\x10>\x1a\x1a\x88\xb5\x18\x04\x92\xb5\x18\x0eRewrapSubjects\x98\xb5\x18\x01\x12'\n" +
 	"\vEND_RENEWAL\x10?\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
@@ -16427,7 +16939,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 197)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 204)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -16593,49 +17105,56 @@ var file_command_proto_goTypes = []any{
 	(*EnrolTokenClient)(nil),              // 161: gatehouse.command.EnrolTokenClient
 	(*TokenIssuer)(nil),                   // 162: gatehouse.command.TokenIssuer
 	(*Group)(nil),                         // 163: gatehouse.command.Group
-	(*SetBackup)(nil),                     // 164: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 165: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 166: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 167: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 168: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 169: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 170: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 171: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 172: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 173: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 174: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 175: gatehouse.command.Policy
-	(*Connector)(nil),                     // 176: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 177: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 178: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 179: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 180: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 181: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 182: gatehouse.command.Quota
-	(*Usage)(nil),                         // 183: gatehouse.command.Usage
-	(*List)(nil),                          // 184: gatehouse.command.List
-	(*ListContent)(nil),                   // 185: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 186: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 187: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 188: gatehouse.command.Raised
-	(*Identity)(nil),                      // 189: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 190: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 191: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 192: gatehouse.command.Judgement
-	nil,                                   // 193: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 194: gatehouse.command.Event.FactsEntry
-	nil,                                   // 195: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 196: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 197: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 198: google.protobuf.EnumValueOptions
+	(*SetTier)(nil),                       // 164: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 165: gatehouse.command.Tier
+	(*TierTarget)(nil),                    // 166: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 167: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 168: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 169: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 170: gatehouse.command.TierReport
+	(*SetBackup)(nil),                     // 171: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 172: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 173: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 174: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 175: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 176: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 177: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 178: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 179: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 180: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 181: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 182: gatehouse.command.Policy
+	(*Connector)(nil),                     // 183: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 184: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 185: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 186: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 187: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 188: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 189: gatehouse.command.Quota
+	(*Usage)(nil),                         // 190: gatehouse.command.Usage
+	(*List)(nil),                          // 191: gatehouse.command.List
+	(*ListContent)(nil),                   // 192: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 193: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 194: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 195: gatehouse.command.Raised
+	(*Identity)(nil),                      // 196: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 197: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 198: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 199: gatehouse.command.Judgement
+	nil,                                   // 200: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 201: gatehouse.command.Event.FactsEntry
+	nil,                                   // 202: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 203: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 204: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 205: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	193, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	194, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	200, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	201, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	130, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	107, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	108, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -16647,7 +17166,7 @@ var file_command_proto_depIdxs = []int32{
 	121, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	16,  // 15: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	121, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	195, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	202, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	122, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	123, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	153, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -16655,13 +17174,13 @@ var file_command_proto_depIdxs = []int32{
 	22,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	85,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	87,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	196, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	203, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	24,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	87,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	24,  // 28: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	153, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	85,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	197, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	204, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	37,  // 32: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	140, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	110, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -16678,8 +17197,8 @@ var file_command_proto_depIdxs = []int32{
 	158, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	65,  // 46: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	159, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	175, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	182, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	182, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	189, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	73,  // 50: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	110, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 52: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -16690,31 +17209,31 @@ var file_command_proto_depIdxs = []int32{
 	2,   // 57: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
 	2,   // 58: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 59: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	190, // 60: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	197, // 60: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	110, // 61: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	186, // 62: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	193, // 62: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 63: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	85,  // 64: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	192, // 65: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	188, // 66: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	188, // 67: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	199, // 65: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	195, // 66: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	195, // 67: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	153, // 68: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	91,  // 69: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	92,  // 70: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	91,  // 71: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	188, // 72: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	195, // 72: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	24,  // 73: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	153, // 74: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	96,  // 75: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	24,  // 76: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	153, // 77: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	110, // 78: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	188, // 79: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	195, // 79: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	111, // 80: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	100, // 81: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	105, // 82: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
 	141, // 83: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	177, // 84: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	184, // 84: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	80,  // 85: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	78,  // 86: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	79,  // 87: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
@@ -16761,46 +17280,48 @@ var file_command_proto_depIdxs = []int32{
 	162, // 128: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
 	108, // 129: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
 	163, // 130: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	165, // 131: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	166, // 132: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	168, // 133: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	168, // 134: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	168, // 135: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 136: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 137: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	173, // 138: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 139: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 140: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	149, // 141: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	176, // 142: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	150, // 143: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 144: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 145: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	181, // 146: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	180, // 147: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 148: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	190, // 149: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	190, // 150: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	190, // 151: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	187, // 152: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	186, // 153: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	181, // 154: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	185, // 155: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	153, // 156: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	191, // 157: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 158: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 159: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	186, // 160: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 161: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	181, // 162: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	198, // 163: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	198, // 164: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	198, // 165: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	166, // [166:166] is the sub-list for method output_type
-	166, // [166:166] is the sub-list for method input_type
-	166, // [166:166] is the sub-list for extension type_name
-	163, // [163:166] is the sub-list for extension extendee
-	0,   // [0:163] is the sub-list for field type_name
+	166, // 131: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	166, // 132: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	172, // 133: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	173, // 134: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	175, // 135: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	175, // 136: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	175, // 137: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 138: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 139: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	180, // 140: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 141: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 142: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	149, // 143: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	183, // 144: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	150, // 145: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 146: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 147: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	188, // 148: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	187, // 149: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 150: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	197, // 151: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	197, // 152: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	197, // 153: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	194, // 154: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	193, // 155: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	188, // 156: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	192, // 157: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	153, // 158: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	198, // 159: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 160: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 161: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	193, // 162: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 163: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	188, // 164: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	205, // 165: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	205, // 166: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	205, // 167: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	168, // [168:168] is the sub-list for method output_type
+	168, // [168:168] is the sub-list for method input_type
+	168, // [168:168] is the sub-list for extension type_name
+	165, // [165:168] is the sub-list for extension extendee
+	0,   // [0:165] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -16815,7 +17336,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   197,
+			NumMessages:   204,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -207,6 +207,12 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setProvider(p)
 	case *command.SetBackup:
 		return a.setBackup(p)
+	case *command.SetTier:
+		return a.setTier(p)
+	case *command.TierBatch:
+		return a.applyTierBatch(p)
+	case *command.TierReport:
+		return a.reportTier(p)
 	case *command.SetRetention:
 		return a.setRetention(p)
 	case *command.SetHold:

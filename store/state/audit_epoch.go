@@ -100,7 +100,7 @@ func (a *applier) startEpoch(p *command.StartEpoch) error {
 		}
 	}
 	a.answer.Id = strconv.FormatUint(p.Epoch, 10)
-	return nil
+	return a.detachTier(p.Reason)
 }
 
 // raiseVersion raises the active version. Members that continue must support it.

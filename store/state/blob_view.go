@@ -14,6 +14,23 @@ import (
 // not delay commits. Errors: ErrDamaged, which fails the state, or the error of a state that has already
 // failed.
 func (s *State) BlobNames(after string, limit int) (names []string, err error) {
+	err = s.readCommitted(func(tx *bolt.Tx) { names = keysAfter(tx, blobs, after, limit) })
+	return names, err
+}
+
+// keysAfter returns up to limit keys of a table that sort after after.
+func keysAfter(tx *bolt.Tx, t table, after string, limit int) (keys []string) {
+	c := tx.Bucket([]byte(t.name())).Cursor()
+	for k, _ := c.Seek(key(after)); k != nil && len(keys) < limit; k, _ = c.Next() {
+		if string(k) != after {
+			keys = append(keys, string(k))
+		}
+	}
+	return keys
+}
+
+// readCommitted calls read with a read transaction, without holding the lock. Its errors are those of BlobNames.
+func (s *State) readCommitted(read func(*bolt.Tx)) (err error) {
 	s.mu.Lock()
 	var tx *bolt.Tx
 	db := s.db
@@ -22,27 +39,22 @@ func (s *State) BlobNames(after string, limit int) (names []string, err error) {
 	}
 	s.mu.Unlock()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	err = func() (err error) {
 		defer recoverAsDamage(&err)()
-		c := tx.Bucket([]byte(blobs.name())).Cursor()
-		for k, _ := c.Seek(key(after)); k != nil && len(names) < limit; k, _ = c.Next() {
-			if name := string(k); name != after {
-				names = append(names, name)
-			}
-		}
+		read(tx)
 		return nil
 	}()
 	if closed := tx.Rollback(); err == nil {
-		return names, closed
+		return closed
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if errors.Is(err, ErrDamaged) && s.db == db { // unless the file was replaced meanwhile
 		err = s.fail(fmt.Errorf("%w: %w: %s", ErrUnusable, err, s.path))
 	}
-	return nil, err
+	return err
 }
 
 // BlobOwner returns the session that has the blob as evidence. Error: ErrNotFound.

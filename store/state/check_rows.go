@@ -142,7 +142,7 @@ func (c *checker) checkEvidence(tenant, session string, all []*command.Evidence)
 			"the evidence object %s is not registered to the session", e.Blob); err != nil {
 			return err
 		}
-		if c.blob == nil {
+		if c.blob == nil || c.get(tiered, key(e.Blob)) != nil {
 			continue
 		}
 		if err := c.blob(e.Blob); err != nil {

@@ -45,7 +45,8 @@ func (a *applier) resealRows(p *command.Reseal) error {
 	for _, r := range p.Rows {
 		t, ok := resealableTable(r.Table)
 		sealed := bytes.Equal(r.Key, metaAuthority) || bytes.Equal(r.Key, metaBackup) ||
-			a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, metaSecondBackup)
+			a.isVersionActive(sinceSecondBackup) && bytes.Equal(r.Key, metaSecondBackup) ||
+			a.isVersionActive(sinceTier) && bytes.Equal(r.Key, metaTier)
 		if !ok || len(r.Row) == 0 || t == meta && !sealed {
 			return refuse(Malformed)
 		}
@@ -64,6 +65,7 @@ const (
 	AuthorityRow    = "authority"
 	BackupRow       = "backup"
 	SecondBackupRow = "second_backup"
+	TierRow         = "tier"
 )
 
 // SealedRows returns the keys and raw rows of a table that RESEAL may replace, sorted by key. parts selects a

@@ -118,6 +118,9 @@ func (h *restoreMerger) reportMeta(k []byte) error {
 			fmt.Sprintf("The upgrade stays finalised: the active version is %d, and was %d.", metaUint64(h.newestRows, k), metaUint64(h.rows, k)))
 	case string(metaEpoch):
 		h.report.add(auditKept, "", name, "The audit logs keep the epochs that later restores and recoveries have started.")
+	case tierUsageRow, string(metaTierReport): // the leader's bookkeeping
+	case TierRow:
+		h.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
 	case string(metaSetup):
 		h.report.add(clusterKept, "", name, "The setup code of that time no longer works.")
 	case string(metaRetiredBackups):

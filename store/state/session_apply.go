@@ -221,9 +221,7 @@ func (a *applier) addEvidence(p *command.AddEvidence) error {
 // deleteEvidence releases the blob of a piece of evidence. The proposer removes the file.
 func (a *applier) deleteEvidence(e *command.Evidence) error {
 	of := splitKey(a.get(blobs, key(e.Blob)), 2)
-	a.del(blobs, key(e.Blob))
-	a.answer.Blobs = append(a.answer.Blobs, e.Blob)
-	return a.countStoredBytes(of[0], of[1], -e.Stored)
+	return errors.Join(a.releaseBlob(e.Blob), a.countStoredBytes(of[0], of[1], -e.Stored))
 }
 
 // firstSlotToRetake returns the first slot whose picture was refused or is missing, or "" if there is none.

@@ -214,7 +214,9 @@ func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []b
 			return next == nil
 		})
 		for _, k := range doomed {
-			a.purgeRow(t, k)
+			if err := a.purgeRow(t, k); err != nil {
+				return "", nil, err
+			}
 		}
 		if next != nil {
 			return t.name(), next, nil
@@ -224,8 +226,10 @@ func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []b
 	return "", nil, nil
 }
 
-func (a *applier) purgeRow(t table, k []byte) {
-	if a.del(t, k); t == blobs {
-		a.answer.Blobs = append(a.answer.Blobs, string(k))
+func (a *applier) purgeRow(t table, k []byte) error {
+	if t == blobs {
+		return a.releaseBlob(string(k))
 	}
+	a.del(t, k)
+	return nil
 }

@@ -25,6 +25,7 @@ var tableOwnership = [tableCount]ownership{
 	meta:    ownedByMetaKey,
 	members: ownedByCluster, invitations: ownedByCluster, renewals: ownedByCluster,
 	replays: ownedByRequest, replaysByTime: ownedByRequest,
+	tiered: ownedByCluster, tierDeletions: ownedByCluster, // they describe the cluster's targets, and follow a blob through releaseBlob
 	credentials: ownedByValue, blobs: ownedByValue,
 	deadlines: ownedByDeadline,
 	erasures:  ownedByErasure,

@@ -68,6 +68,8 @@ const (
 	identities        // tenant, session
 	raisedHits        // tenant, session, list, entry
 	screeningRecords  // tenant, subject, entry that made it ‖ number
+	tiered            // name of a blob → TieredBlob
+	tierDeletions     // number of a target ‖ name of a blob → nothing
 	shards            // tenant, shard → lowest accepted key epoch, and since when
 	erasures          // entry ‖ tenant, subject → key epoch and time; erasures that are not final yet
 	renewals          // last entry whose erasures the shard rotation covers
@@ -85,6 +87,7 @@ var tableNames = [tableCount]string{"meta", "tenants", "clients", "credentials",
 	"awaited",
 	"retention", "holds", "policies", "standings", "quotas", "usages",
 	"lists", "judgements", "identities", "raised", "screening_history",
+	"tiered", "tier_deletions",
 	"shards", "erasures", "renewals", "statistics"}
 
 func (t table) name() string { return tableNames[t] }

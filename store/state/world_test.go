@@ -37,6 +37,8 @@ var actions = map[command.Type]string{
 	command.Type_ROTATE_CLIENT_KEY: "client.rotate",
 	command.Type_SAVE_USER:         "user.change", command.Type_END_LOGINS: "auth.signout", command.Type_SLOW_SIGNIN: "auth.lock",
 	command.Type_SET_PROVIDER: "tenant.change", command.Type_SET_BACKUP: "backup.create",
+	command.Type_SET_TIER: "tier.change", command.Type_MOVE_PICTURES: "tier.move", command.Type_SETTLE_TIER: "tier.delete",
+	command.Type_REPORT_TIER:   "tier.report",
 	command.Type_SET_RETENTION: "config.propose", command.Type_SET_HOLD: "retention.hold.set", command.Type_CLEAR_HOLD: "retention.hold.clear",
 	command.Type_SET_RELATIONSHIP:  "subject.relationship",
 	command.Type_MONITOR_CUSTOMERS: "screening.file",

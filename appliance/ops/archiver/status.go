@@ -161,7 +161,7 @@ func (w *writer) correctLag() {
 }
 
 // CopyReason is the reason recorded when the audit logs of a trial restore start their epoch.
-const CopyReason = "copied"
+const CopyReason = state.CopyReason
 
 // IsCopy reports whether the cluster came from a trial restore. The answer is in the replicated
 // state, so it also holds for nodes that join the copy.

@@ -1,0 +1,142 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"gatehouse/store/command"
+)
+
+var (
+	metaTier       = []byte(TierRow)
+	metaTierReport = []byte("tier_report")
+)
+
+const (
+	// sinceTier is the version that has a storage tier.
+	sinceTier = 5
+	// MaxTierTargets limits the current and the former targets. A former one is dropped as soon as it is empty.
+	MaxTierTargets = 8
+	// MaxTierProblem limits the text of a report, in bytes.
+	MaxTierProblem = 2048
+	// TierID is the id in the response to SET_TIER.
+	TierID = "tier"
+	// CopyReason is the reason with which the audit logs of a trial restore start their epoch.
+	CopyReason = "copied"
+)
+
+// TierTarget returns the target with a number, or nil.
+func TierTarget(t *command.Tier, number uint32) *command.TierTarget {
+	for _, one := range t.GetTargets() {
+		if one.Number == number {
+			return one
+		}
+	}
+	return nil
+}
+
+// loadTier returns the tier's configuration, which is empty if the tier was never enabled.
+func loadTier(r reader) (*command.Tier, error) {
+	t, err := loadOptional[command.Tier](r, meta, metaTier)
+	return cmp.Or(t, &command.Tier{}), err
+}
+
+// setTier changes where pictures belong. It moves none: the leader then empties each target that is not the current one.
+func (a *applier) setTier(p *command.SetTier) error {
+	t, err := loadTier(a)
+	if err != nil {
+		return err
+	}
+	switch {
+	case p.Target != nil && !p.Disable && p.Forget == 0:
+		if err := selectTierTarget(t, p.Target, p.AfterNs); err != nil {
+			return err
+		}
+	case p.Target == nil && p.Disable && p.Forget == 0 && t.Current != 0:
+		t.Current = 0
+	case p.Target == nil && !p.Disable && p.Forget != t.Current && TierTarget(t, p.Forget) != nil:
+		TierTarget(t, p.Forget).Detached = true
+	default:
+		return refuse(Malformed)
+	}
+	t.Revision, a.answer.Id = a.entry.Index, TierID
+	return a.saveTier(t)
+}
+
+// selectTierTarget makes a target the current one. Its id identifies it, so that a folder that is reached under
+// another address is not emptied into itself.
+func selectTierTarget(t *command.Tier, to *command.TierTarget, after int64) error {
+	if !isValidName(to.Id) || to.Address == "" || len(to.Address) > maxFolder || len(to.Access) > maxAccess || after < 0 {
+		return refuse(Malformed)
+	}
+	i := slices.IndexFunc(t.Targets, func(one *command.TierTarget) bool { return one.Id == to.Id })
+	if i < 0 {
+		if len(t.Targets) == MaxTierTargets {
+			return refuse(Malformed)
+		}
+		t.Last++
+		i, t.Targets = len(t.Targets), append(t.Targets, &command.TierTarget{Number: t.Last, Id: to.Id})
+	}
+	for _, one := range t.Targets {
+		one.Detached = one.Detached || one.Address == to.Address // what was there before is gone
+	}
+	now := t.Targets[i]
+	now.Address, now.Access, now.Detached = to.Address, to.Access, false
+	t.Current, t.AfterNs = now.Number, after
+	return nil
+}
+
+// saveTier stores the configuration without the former targets that are empty.
+func (a *applier) saveTier(t *command.Tier) error {
+	t.Targets = slices.DeleteFunc(t.Targets, func(one *command.TierTarget) bool {
+		return one.Number != t.Current && a.get(meta, tierUsageKey(one.Number)) == nil
+	})
+	if len(t.Targets) == 0 {
+		a.del(meta, metaTierReport)
+	}
+	return a.store(meta, metaTier, t)
+}
+
+// detachTier keeps a trial copy from ever changing the targets of the cluster that it was copied from.
+func (a *applier) detachTier(reason string) error {
+	t, err := loadTier(a)
+	if err != nil || reason != CopyReason || len(t.Targets) == 0 {
+		return err
+	}
+	for _, one := range t.Targets {
+		one.Detached = true
+	}
+	a.del(meta, metaTierReport)
+	return a.store(meta, metaTier, t)
+}
+
+// reportTier stores the leader's findings, so that every node shows the same status and alarm.
+func (a *applier) reportTier(p *command.TierReport) error {
+	t, err := loadTier(a)
+	if err != nil {
+		return err
+	}
+	if len(p.Problem) > MaxTierProblem || p.Repaired < 0 || p.Lost < 0 {
+		return refuse(Malformed)
+	}
+	if len(t.Targets) == 0 { // the last target was dropped meanwhile
+		return nil
+	}
+	return a.store(meta, metaTierReport, p)
+}
+
+// mergeTier takes the newest marks and deletions, because they describe what the targets hold now. Pictures
+// that the restored state does not have are queued for deletion.
+func (h *restoreMerger) mergeTier() error {
+	if err := errors.Join(h.replaceTable(tiered), h.replaceTable(tierDeletions)); err != nil {
+		return err
+	}
+	return h.eachRestoredRow(tiered, func(k, _ []byte) error {
+		if h.rows.get(blobs, k) != nil {
+			return nil
+		}
+		a := h.newApplier("")
+		return errors.Join(a.unmarkTiered(string(k)), h.flushWrites(&a.tx))
+	})
+}

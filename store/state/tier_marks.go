@@ -1,0 +1,151 @@
+package state
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"gatehouse/store/command"
+)
+
+// A picture in the storage tier keeps its row in blobs, so backups treat it like any other. Its row in tiered, the
+// mark, tells the nodes not to keep it. Removing a mark always queues the deletion of the copy that it stood for.
+
+// MaxTierBatch limits the pictures of one entry. Each costs one or two rows to read and three to write.
+const MaxTierBatch = 256
+
+// tierUsageRow begins the keys of the meta rows that count what a target holds.
+const tierUsageRow = "tier_usage"
+
+func tierUsageKey(target uint32) []byte { return key(tierUsageRow, uint64Key(uint64(target))) }
+
+func tierDeletionKey(target uint32, blob string) []byte { return key(uint64Key(uint64(target)) + blob) }
+
+// releaseBlob drops the reference to a blob, wherever it is stored.
+func (a *applier) releaseBlob(name string) error {
+	a.del(blobs, key(name))
+	a.answer.Blobs = append(a.answer.Blobs, name)
+	return a.unmarkTiered(name)
+}
+
+func (a *applier) applyTierBatch(p *command.TierBatch) error {
+	if len(p.Blobs) == 0 || len(p.Blobs) > MaxTierBatch || slices.ContainsFunc(p.Blobs, func(name string) bool { return !isValidName(name) }) {
+		return refuse(Malformed)
+	}
+	t, err := loadTier(a)
+	if err != nil {
+		return err
+	}
+	if p.Target != 0 && TierTarget(t, p.Target) == nil {
+		return refuse(Malformed)
+	}
+	for _, name := range p.Blobs {
+		switch {
+		case a.Type == command.Type_SETTLE_TIER:
+			err = a.settleTierDeletion(p.Target, name)
+		case p.Target != 0:
+			err = a.markTiered(t, p.Target, name)
+		case t.Current == 0 && a.get(tiered, key(name)) != nil:
+			a.answer.Named = append(a.answer.Named, name)
+			err = a.unmarkTiered(name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if a.Type == command.Type_SETTLE_TIER {
+		return a.saveTier(t)
+	}
+	return nil
+}
+
+// markTiered records that a target holds a picture. If the picture may no longer move there, because it was
+// erased or its case reopened while it was being copied, the copy is queued for deletion instead.
+func (a *applier) markTiered(t *command.Tier, target uint32, name string) error {
+	mark, err := loadOptional[command.TieredBlob](a, tiered, key(name))
+	if err != nil || mark.GetTarget() == target || a.get(tierDeletions, tierDeletionKey(target, name)) != nil {
+		return err
+	}
+	both, err := loadBackups(a)
+	if err != nil {
+		return err
+	}
+	stored, due := mark.GetStored(), mark != nil
+	if mark == nil {
+		e, err := coldEvidence(a, name, a.ProposedAtNs-t.AfterNs)
+		if err != nil {
+			return err
+		}
+		stored, due = e.GetStored(), e != nil
+	}
+	if !due || !both.Enabled() || target != t.Current || TierTarget(t, target).Detached {
+		return a.queueTierDeletion(target, name)
+	}
+	a.answer.Blobs = append(a.answer.Blobs, name)
+	return errors.Join(a.unmarkTiered(name), a.store(tiered, key(name), &command.TieredBlob{Target: target, Stored: stored}),
+		a.countTierUsage(target, 1, stored, 0))
+}
+
+// coldEvidence returns the evidence that a blob holds if its session had ended by the given time, and otherwise nil.
+func coldEvidence(r reader, name string, endedBy int64) (*command.Evidence, error) {
+	owner := r.get(blobs, key(name))
+	if owner == nil {
+		return nil, nil
+	}
+	s, err := loadOptional[command.Session](r, sessions, owner)
+	if err != nil || !slices.Contains([]string{Approved, Rejected, Failed}, s.GetState()) || s.FinishedNs > endedBy {
+		return nil, err
+	}
+	c, err := loadOptional[command.Case](r, cases, owner)
+	if err != nil || c != nil && c.State != CaseDecided {
+		return nil, err
+	}
+	for _, e := range slices.Concat(s.Evidence, c.GetEarlier()) {
+		if e.Blob == name {
+			return e, nil
+		}
+	}
+	return nil, nil
+}
+
+// unmarkTiered removes a picture's mark, if it has one.
+func (a *applier) unmarkTiered(name string) error {
+	mark, err := loadOptional[command.TieredBlob](a, tiered, key(name))
+	if mark == nil {
+		return err
+	}
+	a.del(tiered, key(name))
+	return errors.Join(a.countTierUsage(mark.Target, -1, -mark.Stored, 0), a.queueTierDeletion(mark.Target, name))
+}
+
+// queueTierDeletion queues a picture that is neither marked nor queued for that target.
+func (a *applier) queueTierDeletion(target uint32, name string) error {
+	a.put(tierDeletions, tierDeletionKey(target, name), nil)
+	return a.countTierUsage(target, 0, 0, 1)
+}
+
+func (a *applier) settleTierDeletion(target uint32, name string) error {
+	if a.get(tierDeletions, tierDeletionKey(target, name)) == nil {
+		return nil
+	}
+	a.del(tierDeletions, tierDeletionKey(target, name))
+	return a.countTierUsage(target, 0, 0, -1)
+}
+
+func loadTierUsage(r reader, target uint32) (*command.TierUsage, error) {
+	u, err := loadOptional[command.TierUsage](r, meta, tierUsageKey(target))
+	return cmp.Or(u, &command.TierUsage{}), err
+}
+
+func (a *applier) countTierUsage(target uint32, pictures, bytes, deletions int64) error {
+	u, err := loadTierUsage(a, target)
+	if err != nil {
+		return err
+	}
+	u.Pictures, u.Bytes, u.Deletions = u.Pictures+pictures, u.Bytes+bytes, u.Deletions+deletions
+	if u.Pictures == 0 && u.Deletions == 0 {
+		a.del(meta, tierUsageKey(target))
+		return nil
+	}
+	return a.store(meta, tierUsageKey(target), u)
+}
