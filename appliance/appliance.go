@@ -47,6 +47,7 @@ import (
 	"gatehouse/cluster/watch"
 	"gatehouse/engine"
 	"gatehouse/engine/pack"
+	"gatehouse/store/audit"
 	"gatehouse/store/blob"
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
@@ -83,6 +84,8 @@ type Config struct {
 	Peer, PeerListen string
 	// Name is the node's display name. It defaults to the name at the previous start.
 	Name string
+	// Location holds the node's zone, site and country, each of which may be empty.
+	Location audit.Location
 	// Queue limits the number of waiting verifications. The default is 32 per worker, or fewer while the
 	// queue does not drain (jobs.Pool.ShouldShed).
 	Queue int
@@ -197,6 +200,9 @@ func New(c Config) (*Node, error) {
 	if (c.Certificate == "") != (c.Key == "") {
 		return nil, fmt.Errorf("%w: both the certificate and its key are required", https.ErrCertificate)
 	}
+	if err := c.Location.Check(); err != nil {
+		return nil, err
+	}
 	dir, err := filepath.Abs(c.Data)
 	if err != nil {
 		return nil, err
@@ -213,6 +219,7 @@ func New(c Config) (*Node, error) {
 	}
 	n := &Node{Config: c, wakeups: newWakeups(), loaded: make(chan error, 1), proposer: &proposal.Proposer{Now: c.Now, Rand: c.Rand},
 		fatal: make(chan error, 1), metrics: health.NewMetrics(c.Version)}
+	n.proposer.Location = c.Location
 	if c.Demo {
 		n.demoSecret = rand.Text()
 	}

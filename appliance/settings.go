@@ -12,6 +12,7 @@ func (n *Node) supportSettings() map[string]string {
 	return map[string]string{
 		"data": n.Data, "listen": n.Listen, "names": strings.Join(n.Names, " "), "certificate": n.Certificate, "seal_file": n.SealFile,
 		"peer": n.Peer, "peer_listen": n.PeerListen, "node_name": n.Name,
+		"zone": n.Location.Zone, "site": n.Location.Site, "country": n.Location.Country,
 		"queue": fmt.Sprint(n.Queue), "stall": n.Stall.String(), "reserve_bytes": fmt.Sprint(n.Reserve), "workers": fmt.Sprint(n.engine.Workers()),
 		"applicant_days": fmt.Sprint(n.Attempts.Keep.Hours() / 24), "applicant_documents": fmt.Sprint(n.Attempts.Documents),
 		"accept_specimens": fmt.Sprint(n.AcceptSpecimens), "demo": fmt.Sprint(n.Demo), "fonts_dir": n.FontsDir,

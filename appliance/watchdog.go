@@ -110,6 +110,11 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 		skew := n.members.MaxClockSkew()
 		n.watchdog.SetAlarm(watch.Skewed, skew > watch.MaxSkew, skew.Round(time.Millisecond).String())
 		n.watchdog.SetAlarm(watch.VoteWithheld, n.raft.IsRolledBack(), "")
+		if o, err := n.members.Overview(); err == nil { // the state and Raft report their own errors
+			shared, slow := o.ZoneMajority(), o.SlowLinks()
+			n.watchdog.SetAlarm(watch.ZoneMajority, shared != "", shared)
+			n.watchdog.SetAlarm(watch.SlowLink, slow != "", slow)
+		}
 		if n.open.Load() {
 			b := n.archive.Status()
 			n.watchdog.SetAlarm(watch.BackupLate, b.LagProblem() != "", b.LagProblem())

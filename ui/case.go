@@ -115,6 +115,7 @@ type HistoryEntry struct {
 	At              time.Time
 	Who, Text, Note string
 	Diligence       string // the enhanced due diligence of a vote
+	Location        string // where a vote was recorded
 }
 
 // Choice is a decision that the reviewer can select.

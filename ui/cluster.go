@@ -34,6 +34,8 @@ type Node struct {
 	Behind, Clock     string
 	Disk, Work        string
 	Release, Pictures string
+	Location          string // zone, site and country
+	RoundTrip         string // from the node that was queried
 }
 
 // GPU is a GPU's row on the cluster page.

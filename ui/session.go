@@ -66,6 +66,7 @@ type Decision struct {
 	Worth     []SignalRow // worth a look: failed or not measured
 	Passed    []SignalRow
 	Rules     string
+	Location  string // where it was made; empty for a decision of an earlier release
 	// Settings names the tenant's settings that applied. It is empty for the built-in defaults.
 	Settings string
 	// NotScreened says why the customer counted as not screened, if so.

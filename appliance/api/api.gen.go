@@ -1703,6 +1703,9 @@ type CaseStep struct {
 	// DueDiligence Of a vote to accept a true match. Only from `GET /v1/cases/{case}`
 	DueDiligence *string `json:"due_diligence,omitempty"`
 
+	// Location Where a node runs, or ran when a decision was made on it. A part that is not configured is absent, and so is the whole in decisions of earlier releases
+	Location *Location `json:"location,omitempty"`
+
 	// Note Only from `GET /v1/cases/{case}`
 	Note    *string      `json:"note,omitempty"`
 	Outcome *CaseOutcome `json:"outcome,omitempty"`
@@ -1993,6 +1996,9 @@ type Decision struct {
 
 	// Evidence Ids of the pictures that the decision is based on. Absent in decisions of earlier releases
 	Evidence *[]string `json:"evidence,omitempty"`
+
+	// Location Where a node runs, or ran when a decision was made on it. A part that is not configured is absent, and so is the whole in decisions of earlier releases
+	Location *Location `json:"location,omitempty"`
 	Models   []Model   `json:"models"`
 
 	// Nearest The smallest change of the signals that would have led to another outcome. Only for the roles reviewer and compliance; absent if there is none nearby
@@ -2686,6 +2692,21 @@ type ListVersion struct {
 // ListedKind defines model for ListedKind.
 type ListedKind string
 
+// Location Where a node runs, or ran when a decision was made on it. A part that is not configured is absent, and so is the whole in decisions of earlier releases
+type Location struct {
+	// Country Two letters of ISO 3166-1
+	Country *string `json:"country,omitempty"`
+
+	// Node Id of the node; only in a decision or a vote
+	Node *string `json:"node,omitempty"`
+
+	// Site The data centre
+	Site *string `json:"site,omitempty"`
+
+	// Zone Servers that can fail together, such as a rack
+	Zone *string `json:"zone,omitempty"`
+}
+
 // Log defines model for Log.
 type Log string
 
@@ -2722,14 +2743,20 @@ type Member struct {
 	// Lag Number of entries the node is behind
 	Lag *int64 `json:"lag,omitempty"`
 
+	// Location Where a node runs, or ran when a decision was made on it. A part that is not configured is absent, and so is the whole in decisions of earlier releases
+	Location *Location `json:"location,omitempty"`
+
 	// Missing Number of missing pictures; -1 if not known yet
 	Missing *int       `json:"missing,omitempty"`
 	Name    string     `json:"name"`
 	Node    string     `json:"node"`
 	Release *string    `json:"release,omitempty"`
 	Role    MemberRole `json:"role"`
-	Sealed  *bool      `json:"sealed,omitempty"`
-	SeenAt  *time.Time `json:"seen_at,omitempty"`
+
+	// RoundTripMs From the node that answers: the shortest of the last 30 probes
+	RoundTripMs *float64   `json:"round_trip_ms,omitempty"`
+	Sealed      *bool      `json:"sealed,omitempty"`
+	SeenAt      *time.Time `json:"seen_at,omitempty"`
 
 	// Sizing The capacity that a node runs with, and the configured one, which it has after a restart
 	Sizing    *Sizing `json:"sizing,omitempty"`

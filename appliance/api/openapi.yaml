@@ -4728,10 +4728,20 @@ components:
         disk_full: {type: boolean}
         missing: {type: integer, description: "Number of missing pictures; -1 if not known yet"}
         clock_skew_ms: {type: integer, format: int64}
+        location: {$ref: "#/components/schemas/Location"}
+        round_trip_ms: {type: number, format: double, description: "From the node that answers: the shortest of the last 30 probes"}
         certificate_expires_at: {type: string, format: date-time}
         api: {type: string, description: "Address of its API, as https://HOST:PORT"}
         api_certificate: {type: string, description: Certificate with which its API answers (PEM)}
         error: {type: string, description: Why the node does not answer}
+    Location:
+      type: object
+      description: "Where a node runs, or ran when a decision was made on it. A part that is not configured is absent, and so is the whole in decisions of earlier releases"
+      properties:
+        node: {type: string, description: "Id of the node; only in a decision or a vote"}
+        zone: {type: string, description: "Servers that can fail together, such as a rack"}
+        site: {type: string, description: The data centre}
+        country: {type: string, description: Two letters of ISO 3166-1}
     InvitationRequest:
       type: object
       additionalProperties: false
@@ -5564,6 +5574,7 @@ components:
         settings: {type: string, description: "Version of the tenant's settings that counted. Absent: the built-in ones"}
         not_screened: {type: string, description: "Why the customer counted as not screened at the decision, such as `no screening list is active`. Operators may not be told any other cause"}
         nearest: {$ref: "#/components/schemas/NearestDecision"}
+        location: {$ref: "#/components/schemas/Location"}
         assurance: {$ref: "#/components/schemas/Assurance"}
     ExpectedIdentity:
       type: object
@@ -6615,6 +6626,7 @@ components:
         at: {type: string, format: date-time}
         outcome: {$ref: "#/components/schemas/CaseOutcome"}
         reason: {type: string}
+        location: {$ref: "#/components/schemas/Location"}
         note: {type: string, description: "Only from `GET /v1/cases/{case}`"}
         due_diligence: {type: string, description: "Of a vote to accept a true match. Only from `GET /v1/cases/{case}`"}
     Cases:

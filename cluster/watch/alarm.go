@@ -19,6 +19,8 @@ const (
 	LogGrowing          Kind = "log_grows"
 	LeaderKept          Kind = "leader_kept"
 	Skewed              Kind = "clock_skewed"
+	ZoneMajority        Kind = "zone_majority"
+	SlowLink            Kind = "slow_link"
 	Differs             Kind = "state_differs"
 	Undecided           Kind = "state_undecided"
 	Expiring            Kind = "certificate_expiring"
@@ -63,6 +65,7 @@ func AnomalyKinds() []Kind {
 // Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
 	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
+		ZoneMajority, SlowLink,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
@@ -97,6 +100,10 @@ func (k Kind) Description() string {
 	case Skewed:
 		return "The clocks of two nodes differ by more than two seconds. This causes no problem yet. At a minute, a node may not lead and " +
 			"certificates may be refused."
+	case ZoneMajority:
+		return "A majority of the voters is in one availability zone. If that fails, nothing can be written."
+	case SlowLink:
+		return "A round trip between two nodes has taken more than 10 ms for half a minute. Writes that wait for it are slower; nothing is lost."
 	case Differs:
 		return "One node's data differs from that of the others. If it is this node, it leaves the cluster and stops with exit code 12; the others continue."
 	case Undecided:
@@ -188,6 +195,10 @@ func (k Kind) Advice() string {
 		return "Check which nodes answer ('gatehouse cluster status') and bring back those that do not. Then deal with the other alarm."
 	case Skewed:
 		return "Check time synchronisation (chronyc tracking, timedatectl) on both nodes and correct the wrong clock."
+	case ZoneMajority:
+		return "Move a node to another availability zone with 'gatehouse cluster replace NODE'. If a node's --zone is wrong, correct it and restart the node."
+	case SlowLink:
+		return "'gatehouse cluster status' names the nodes. Check the network between them. For a distant site, use a standby instead of a voter."
 	case Differs:
 		return "Call the vendor and leave the node's data directory unchanged. Do not start a node that has stopped with exit code 12: replace it " +
 			"with 'gatehouse cluster replace NODE'."

@@ -2334,6 +2334,7 @@ type DecideCase struct {
 	Note          []byte                 `protobuf:"bytes,4,opt,name=note,proto3" json:"note,omitempty"`                   // sealed
 	Screened      *Screened              `protobuf:"bytes,5,opt,name=screened,proto3" json:"screened,omitempty"`           // of an approval; none: the case has no name that could be screened
 	SameAs        string                 `protobuf:"bytes,6,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"` // of an approval: a subject on file who is the same person
+	Location      *Location              `protobuf:"bytes,166,opt,name=location,proto3" json:"location,omitempty"`         // of the proposer
 	Diligence     []byte                 `protobuf:"bytes,40,opt,name=diligence,proto3" json:"diligence,omitempty"`        // of an approval, sealed: the enhanced due diligence on a true match
 	Delisted      []*EntryRef            `protobuf:"bytes,41,rep,name=delisted,proto3" json:"delisted,omitempty"`          // as Complete.delisted
 	Followers     []string               `protobuf:"bytes,45,rep,name=followers,proto3" json:"followers,omitempty"`        // of an approval: the sessions that follow the case, and whose hits were checked
@@ -2411,6 +2412,13 @@ func (x *DecideCase) GetSameAs() string {
 		return x.SameAs
 	}
 	return ""
+}
+
+func (x *DecideCase) GetLocation() *Location {
+	if x != nil {
+		return x.Location
+	}
+	return nil
 }
 
 func (x *DecideCase) GetDiligence() []byte {
@@ -3708,6 +3716,7 @@ type ChangeMember struct {
 	Commands      *uint32                `protobuf:"varint,6,opt,name=commands,proto3,oneof" json:"commands,omitempty"`
 	Draining      *bool                  `protobuf:"varint,7,opt,name=draining,proto3,oneof" json:"draining,omitempty"`
 	Witness       *string                `protobuf:"bytes,8,opt,name=witness,proto3,oneof" json:"witness,omitempty"`
+	Location      *Location              `protobuf:"bytes,165,opt,name=location,proto3" json:"location,omitempty"` // empty: the member has none from now on
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3796,6 +3805,13 @@ func (x *ChangeMember) GetWitness() string {
 		return *x.Witness
 	}
 	return ""
+}
+
+func (x *ChangeMember) GetLocation() *Location {
+	if x != nil {
+		return x.Location
+	}
+	return nil
 }
 
 type RemoveMember struct {
@@ -10994,6 +11010,7 @@ type Member struct {
 	Replaces      string                 `protobuf:"bytes,10,opt,name=replaces,proto3" json:"replaces,omitempty"`             // the member whose place it takes
 	Witness       string                 `protobuf:"bytes,11,opt,name=witness,proto3" json:"witness,omitempty"`               // key (vkey) by which it cosigns checkpoints of the logs
 	NoVote        bool                   `protobuf:"varint,144,opt,name=no_vote,json=noVote,proto3" json:"no_vote,omitempty"` // an inference node; set by its invitation, and never changed
+	Location      *Location              `protobuf:"bytes,164,opt,name=location,proto3" json:"location,omitempty"`            // without the node
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -11112,6 +11129,82 @@ func (x *Member) GetNoVote() bool {
 	return false
 }
 
+func (x *Member) GetLocation() *Location {
+	if x != nil {
+		return x.Location
+	}
+	return nil
+}
+
+// Location says where a node runs, or ran when it took a vote.
+type Location struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
+	Zone          string                 `protobuf:"bytes,2,opt,name=zone,proto3" json:"zone,omitempty"`
+	Site          string                 `protobuf:"bytes,3,opt,name=site,proto3" json:"site,omitempty"`
+	Country       string                 `protobuf:"bytes,4,opt,name=country,proto3" json:"country,omitempty"` // ISO 3166-1 alpha-2
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Location) Reset() {
+	*x = Location{}
+	mi := &file_command_proto_msgTypes[147]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Location) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Location) ProtoMessage() {}
+
+func (x *Location) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[147]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Location.ProtoReflect.Descriptor instead.
+func (*Location) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{147}
+}
+
+func (x *Location) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *Location) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+func (x *Location) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *Location) GetCountry() string {
+	if x != nil {
+		return x.Country
+	}
+	return ""
+}
+
 // Webhook is an address at which a tenant hears of its sessions.
 type Webhook struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -11133,7 +11226,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11145,7 +11238,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11158,7 +11251,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Webhook) GetId() string {
@@ -11247,7 +11340,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11259,7 +11352,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11272,7 +11365,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -11292,7 +11385,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11304,7 +11397,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11317,7 +11410,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -11360,7 +11453,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11372,7 +11465,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11385,7 +11478,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Notice) GetId() string {
@@ -11515,7 +11608,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11527,7 +11620,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11540,7 +11633,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -11599,7 +11692,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11611,7 +11704,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11624,7 +11717,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -11683,7 +11776,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11695,7 +11788,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11708,7 +11801,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Case) GetTenant() string {
@@ -11839,13 +11932,14 @@ func (x *Case) GetComments() []*Step {
 
 // Step that somebody took in a case.
 type Step struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Action  string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"` // decide, escalate, reopen, retake, identify
-	By      *Actor                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
-	AtNs    int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
-	Outcome string                 `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"` // of a vote: approved, rejected
-	Reason  string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`   // of a vote: a code
-	Note    []byte                 `protobuf:"bytes,6,opt,name=note,proto3" json:"note,omitempty"`       // sealed
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Action   string                 `protobuf:"bytes,1,opt,name=action,proto3" json:"action,omitempty"` // decide, escalate, reopen, retake, identify
+	By       *Actor                 `protobuf:"bytes,2,opt,name=by,proto3" json:"by,omitempty"`
+	AtNs     int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	Outcome  string                 `protobuf:"bytes,4,opt,name=outcome,proto3" json:"outcome,omitempty"`     // of a vote: approved, rejected
+	Reason   string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`       // of a vote: a code
+	Note     []byte                 `protobuf:"bytes,6,opt,name=note,proto3" json:"note,omitempty"`           // sealed
+	Location *Location              `protobuf:"bytes,167,opt,name=location,proto3" json:"location,omitempty"` // of a vote
 	// While a vote is secret: where its leaf is, and what opens the commitments there.
 	Secret        bool   `protobuf:"varint,7,opt,name=secret,proto3" json:"secret,omitempty"`
 	Log           string `protobuf:"bytes,8,opt,name=log,proto3" json:"log,omitempty"`
@@ -11859,7 +11953,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11871,7 +11965,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11884,7 +11978,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Step) GetAction() string {
@@ -11925,6 +12019,13 @@ func (x *Step) GetReason() string {
 func (x *Step) GetNote() []byte {
 	if x != nil {
 		return x.Note
+	}
+	return nil
+}
+
+func (x *Step) GetLocation() *Location {
+	if x != nil {
+		return x.Location
 	}
 	return nil
 }
@@ -11982,7 +12083,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11994,7 +12095,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12007,7 +12108,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -12047,7 +12148,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12059,7 +12160,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12072,7 +12173,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *User) GetId() string {
@@ -12187,7 +12288,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12199,7 +12300,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12212,7 +12313,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Login) GetAuthn() string {
@@ -12271,7 +12372,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12283,7 +12384,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12296,7 +12397,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Provider) GetTenant() string {
@@ -12392,7 +12493,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12404,7 +12505,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12417,7 +12518,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -12436,7 +12537,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12448,7 +12549,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12461,7 +12562,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -12489,7 +12590,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12501,7 +12602,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12514,7 +12615,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -12591,7 +12692,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12603,7 +12704,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12616,7 +12717,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Group) GetName() string {
@@ -12646,7 +12747,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12658,7 +12759,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12671,7 +12772,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -12716,7 +12817,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12728,7 +12829,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12741,7 +12842,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -12793,7 +12894,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12805,7 +12906,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12818,7 +12919,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -12867,7 +12968,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12879,7 +12980,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12892,7 +12993,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -12920,7 +13021,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12932,7 +13033,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12945,7 +13046,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -12974,7 +13075,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12986,7 +13087,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12999,7 +13100,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -13036,7 +13137,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13048,7 +13149,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13061,7 +13162,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -13104,7 +13205,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13116,7 +13217,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13129,7 +13230,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -13169,7 +13270,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13181,7 +13282,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13194,7 +13295,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Backup) GetTarget() string {
@@ -13258,7 +13359,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13270,7 +13371,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13283,7 +13384,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -13309,7 +13410,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13321,7 +13422,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13334,7 +13435,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -13356,7 +13457,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13368,7 +13469,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13381,7 +13482,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -13418,7 +13519,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13430,7 +13531,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13443,7 +13544,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -13483,7 +13584,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13495,7 +13596,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13508,7 +13609,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -13569,7 +13670,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13581,7 +13682,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13594,7 +13695,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -13613,7 +13714,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13625,7 +13726,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13638,7 +13739,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -13664,7 +13765,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13676,7 +13777,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13689,7 +13790,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Hold) GetTenant() string {
@@ -13752,7 +13853,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13764,7 +13865,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13777,7 +13878,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -13824,7 +13925,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13836,7 +13937,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13849,7 +13950,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Policy) GetTenant() string {
@@ -13956,7 +14057,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13968,7 +14069,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13981,7 +14082,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Connector) GetName() string {
@@ -14023,7 +14124,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14035,7 +14136,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14048,7 +14149,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -14077,7 +14178,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14089,7 +14190,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14102,7 +14203,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -14144,7 +14245,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14156,7 +14257,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14169,7 +14270,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -14250,7 +14351,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14262,7 +14363,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14275,7 +14376,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -14334,7 +14435,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14346,7 +14447,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14359,7 +14460,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -14411,7 +14512,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14423,7 +14524,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14436,7 +14537,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *Quota) GetTenant() string {
@@ -14487,7 +14588,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14499,7 +14600,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14512,7 +14613,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -14563,7 +14664,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14575,7 +14676,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14588,7 +14689,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *List) GetTenant() string {
@@ -14679,7 +14780,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14691,7 +14792,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14704,7 +14805,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -14732,7 +14833,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14744,7 +14845,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14757,7 +14858,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -14791,7 +14892,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14803,7 +14904,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14816,7 +14917,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -14893,7 +14994,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14905,7 +15006,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14918,7 +15019,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Raised) GetSession() string {
@@ -14994,7 +15095,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15006,7 +15107,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15019,7 +15120,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -15061,7 +15162,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15073,7 +15174,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15086,7 +15187,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ListVersion) GetId() string {
@@ -15262,7 +15363,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15274,7 +15375,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15287,7 +15388,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ListFile) GetName() string {
@@ -15337,7 +15438,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15349,7 +15450,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15362,7 +15463,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -15638,7 +15739,7 @@ const file_command_proto_rawDesc = "" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x14\n" +
 	"\x05desks\x18\x02 \x03(\tR\x05desks\"'\n" +
 	"\vReleaseCase\x12\x18\n" +
-	"\asession\x18\x01 \x01(\tR\asession\"\xb3\x02\n" +
+	"\asession\x18\x01 \x01(\tR\asession\"\xed\x02\n" +
 	"\n" +
 	"DecideCase\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
@@ -15646,7 +15747,8 @@ const file_command_proto_rawDesc = "" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04note\x18\x04 \x01(\fR\x04note\x127\n" +
 	"\bscreened\x18\x05 \x01(\v2\x1b.gatehouse.command.ScreenedR\bscreened\x12\x17\n" +
-	"\asame_as\x18\x06 \x01(\tR\x06sameAs\x12\x1c\n" +
+	"\asame_as\x18\x06 \x01(\tR\x06sameAs\x128\n" +
+	"\blocation\x18\xa6\x01 \x01(\v2\x1b.gatehouse.command.LocationR\blocation\x12\x1c\n" +
 	"\tdiligence\x18( \x01(\fR\tdiligence\x127\n" +
 	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\x12\x1c\n" +
 	"\tfollowers\x18- \x03(\tR\tfollowers\"\x9b\x02\n" +
@@ -15738,7 +15840,7 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"invitation\x18\x01 \x01(\tR\n" +
 	"invitation\x121\n" +
-	"\x06member\x18\x02 \x01(\v2\x19.gatehouse.command.MemberR\x06member\"\xc0\x02\n" +
+	"\x06member\x18\x02 \x01(\v2\x19.gatehouse.command.MemberR\x06member\"\xfa\x02\n" +
 	"\fChangeMember\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1d\n" +
 	"\aaddress\x18\x02 \x01(\tH\x00R\aaddress\x88\x01\x01\x12\x17\n" +
@@ -15747,7 +15849,8 @@ const file_command_proto_rawDesc = "" +
 	"\arelease\x18\x05 \x01(\tH\x03R\arelease\x88\x01\x01\x12\x1f\n" +
 	"\bcommands\x18\x06 \x01(\rH\x04R\bcommands\x88\x01\x01\x12\x1f\n" +
 	"\bdraining\x18\a \x01(\bH\x05R\bdraining\x88\x01\x01\x12\x1d\n" +
-	"\awitness\x18\b \x01(\tH\x06R\awitness\x88\x01\x01B\n" +
+	"\awitness\x18\b \x01(\tH\x06R\awitness\x88\x01\x01\x128\n" +
+	"\blocation\x18\xa5\x01 \x01(\v2\x1b.gatehouse.command.LocationR\blocationB\n" +
 	"\n" +
 	"\b_addressB\a\n" +
 	"\x05_nameB\x06\n" +
@@ -16385,7 +16488,7 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"expires_ns\x18\x03 \x01(\x03R\texpiresNs\x12\x1a\n" +
 	"\breplaces\x18\x04 \x01(\tR\breplaces\x12\x18\n" +
-	"\ano_vote\x18\x8f\x01 \x01(\bR\x06noVote\"\xb6\x02\n" +
+	"\ano_vote\x18\x8f\x01 \x01(\bR\x06noVote\"\xf0\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -16400,7 +16503,13 @@ const file_command_proto_rawDesc = "" +
 	"\breplaces\x18\n" +
 	" \x01(\tR\breplaces\x12\x18\n" +
 	"\awitness\x18\v \x01(\tR\awitness\x12\x18\n" +
-	"\ano_vote\x18\x90\x01 \x01(\bR\x06noVote\"\xaf\x02\n" +
+	"\ano_vote\x18\x90\x01 \x01(\bR\x06noVote\x128\n" +
+	"\blocation\x18\xa4\x01 \x01(\v2\x1b.gatehouse.command.LocationR\blocation\"`\n" +
+	"\bLocation\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
+	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x12\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\x12\x18\n" +
+	"\acountry\x18\x04 \x01(\tR\acountry\"\xaf\x02\n" +
 	"\aWebhook\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
@@ -16472,14 +16581,15 @@ const file_command_proto_rawDesc = "" +
 	"\afollows\x18- \x01(\tR\afollows\x12\x1a\n" +
 	"\bseparate\x18. \x01(\bR\bseparate\x12\x1a\n" +
 	"\bassignee\x18F \x01(\tR\bassignee\x123\n" +
-	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\"\xaf\x02\n" +
+	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\"\xe9\x02\n" +
 	"\x04Step\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12(\n" +
 	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
 	"\x05at_ns\x18\x03 \x01(\x03R\x04atNs\x12\x18\n" +
 	"\aoutcome\x18\x04 \x01(\tR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04note\x18\x06 \x01(\fR\x04note\x12\x16\n" +
+	"\x04note\x18\x06 \x01(\fR\x04note\x128\n" +
+	"\blocation\x18\xa7\x01 \x01(\v2\x1b.gatehouse.command.LocationR\blocation\x12\x16\n" +
 	"\x06secret\x18\a \x01(\bR\x06secret\x12\x10\n" +
 	"\x03log\x18\b \x01(\tR\x03log\x12\x10\n" +
 	"\x03seq\x18\t \x01(\x04R\x03seq\x12\x1a\n" +
@@ -16939,7 +17049,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 204)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 205)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -17089,72 +17199,73 @@ var file_command_proto_goTypes = []any{
 	(*Ring)(nil),                          // 145: gatehouse.command.Ring
 	(*Invitation)(nil),                    // 146: gatehouse.command.Invitation
 	(*Member)(nil),                        // 147: gatehouse.command.Member
-	(*Webhook)(nil),                       // 148: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 149: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 150: gatehouse.command.Secret
-	(*Notice)(nil),                        // 151: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 152: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 153: gatehouse.command.Triage
-	(*Case)(nil),                          // 154: gatehouse.command.Case
-	(*Step)(nil),                          // 155: gatehouse.command.Step
-	(*Desk)(nil),                          // 156: gatehouse.command.Desk
-	(*User)(nil),                          // 157: gatehouse.command.User
-	(*Login)(nil),                         // 158: gatehouse.command.Login
-	(*Provider)(nil),                      // 159: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 160: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 161: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 162: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 163: gatehouse.command.Group
-	(*SetTier)(nil),                       // 164: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 165: gatehouse.command.Tier
-	(*TierTarget)(nil),                    // 166: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 167: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 168: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 169: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 170: gatehouse.command.TierReport
-	(*SetBackup)(nil),                     // 171: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 172: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 173: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 174: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 175: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 176: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 177: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 178: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 179: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 180: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 181: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 182: gatehouse.command.Policy
-	(*Connector)(nil),                     // 183: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 184: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 185: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 186: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 187: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 188: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 189: gatehouse.command.Quota
-	(*Usage)(nil),                         // 190: gatehouse.command.Usage
-	(*List)(nil),                          // 191: gatehouse.command.List
-	(*ListContent)(nil),                   // 192: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 193: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 194: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 195: gatehouse.command.Raised
-	(*Identity)(nil),                      // 196: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 197: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 198: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 199: gatehouse.command.Judgement
-	nil,                                   // 200: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 201: gatehouse.command.Event.FactsEntry
-	nil,                                   // 202: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 203: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 204: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 205: google.protobuf.EnumValueOptions
+	(*Location)(nil),                      // 148: gatehouse.command.Location
+	(*Webhook)(nil),                       // 149: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 150: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 151: gatehouse.command.Secret
+	(*Notice)(nil),                        // 152: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 153: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 154: gatehouse.command.Triage
+	(*Case)(nil),                          // 155: gatehouse.command.Case
+	(*Step)(nil),                          // 156: gatehouse.command.Step
+	(*Desk)(nil),                          // 157: gatehouse.command.Desk
+	(*User)(nil),                          // 158: gatehouse.command.User
+	(*Login)(nil),                         // 159: gatehouse.command.Login
+	(*Provider)(nil),                      // 160: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 161: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 162: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 163: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 164: gatehouse.command.Group
+	(*SetTier)(nil),                       // 165: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 166: gatehouse.command.Tier
+	(*TierTarget)(nil),                    // 167: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 168: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 169: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 170: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 171: gatehouse.command.TierReport
+	(*SetBackup)(nil),                     // 172: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 173: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 174: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 175: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 176: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 177: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 178: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 179: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 180: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 181: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 182: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 183: gatehouse.command.Policy
+	(*Connector)(nil),                     // 184: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 185: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 186: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 187: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 188: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 189: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 190: gatehouse.command.Quota
+	(*Usage)(nil),                         // 191: gatehouse.command.Usage
+	(*List)(nil),                          // 192: gatehouse.command.List
+	(*ListContent)(nil),                   // 193: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 194: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 195: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 196: gatehouse.command.Raised
+	(*Identity)(nil),                      // 197: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 198: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 199: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 200: gatehouse.command.Judgement
+	nil,                                   // 201: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 202: gatehouse.command.Event.FactsEntry
+	nil,                                   // 203: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 204: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 205: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 206: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	200, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	201, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	201, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	202, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	130, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	107, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	108, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -17166,162 +17277,166 @@ var file_command_proto_depIdxs = []int32{
 	121, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	16,  // 15: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	121, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	202, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	203, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	122, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	123, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	153, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	154, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	24,  // 21: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	22,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	85,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	87,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	203, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	204, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	24,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	87,  // 27: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	24,  // 28: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	153, // 29: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	85,  // 30: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	204, // 31: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	37,  // 32: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	140, // 33: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	110, // 34: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	123, // 35: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	143, // 36: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	144, // 37: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	48,  // 38: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	145, // 39: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	146, // 40: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	147, // 41: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	148, // 42: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	60,  // 43: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	157, // 44: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	158, // 45: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	65,  // 46: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	159, // 47: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	182, // 48: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	189, // 49: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	73,  // 50: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	110, // 51: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	2,   // 52: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 53: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	80,  // 54: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	78,  // 55: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 56: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 57: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	2,   // 58: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 59: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	197, // 60: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	110, // 61: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	193, // 62: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 63: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	85,  // 64: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	199, // 65: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	195, // 66: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	195, // 67: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	153, // 68: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	91,  // 69: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	92,  // 70: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	91,  // 71: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	195, // 72: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	24,  // 73: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	153, // 74: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	96,  // 75: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	24,  // 76: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	153, // 77: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	110, // 78: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	195, // 79: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	111, // 80: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	100, // 81: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	105, // 82: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	141, // 83: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	184, // 84: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	80,  // 85: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	78,  // 86: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	79,  // 87: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	162, // 88: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	109, // 89: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	73,  // 90: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	73,  // 91: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	12,  // 92: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	109, // 93: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	109, // 94: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	112, // 95: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	113, // 96: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	114, // 97: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	114, // 98: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	121, // 99: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	115, // 100: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	16,  // 101: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	129, // 102: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	125, // 103: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	129, // 104: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	128, // 105: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	128, // 106: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	130, // 107: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	130, // 108: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 109: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	130, // 110: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	130, // 111: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	133, // 112: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	134, // 113: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	137, // 114: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	137, // 115: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	137, // 116: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 117: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	150, // 118: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	148, // 119: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	153, // 120: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 121: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	155, // 122: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	121, // 123: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	155, // 124: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 125: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	109, // 126: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	163, // 127: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	162, // 128: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	108, // 129: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	163, // 130: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	166, // 131: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	166, // 132: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	172, // 133: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	173, // 134: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	175, // 135: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	175, // 136: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	175, // 137: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 138: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 139: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	180, // 140: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 141: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 142: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	149, // 143: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	183, // 144: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	150, // 145: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 146: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 147: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	188, // 148: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	187, // 149: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 150: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	197, // 151: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	197, // 152: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	197, // 153: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	194, // 154: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	193, // 155: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	188, // 156: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	192, // 157: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	153, // 158: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	198, // 159: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 160: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 161: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	193, // 162: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 163: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	188, // 164: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	205, // 165: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	205, // 166: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	205, // 167: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	168, // [168:168] is the sub-list for method output_type
-	168, // [168:168] is the sub-list for method input_type
-	168, // [168:168] is the sub-list for extension type_name
-	165, // [165:168] is the sub-list for extension extendee
-	0,   // [0:165] is the sub-list for field type_name
+	148, // 27: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	87,  // 28: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	24,  // 29: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	154, // 30: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	85,  // 31: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	205, // 32: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	37,  // 33: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	140, // 34: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	110, // 35: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	123, // 36: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	143, // 37: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	144, // 38: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	48,  // 39: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	145, // 40: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	146, // 41: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	147, // 42: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	148, // 43: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	149, // 44: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	60,  // 45: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	158, // 46: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	159, // 47: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	65,  // 48: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	160, // 49: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	183, // 50: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	190, // 51: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	73,  // 52: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	110, // 53: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	2,   // 54: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 55: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	80,  // 56: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	78,  // 57: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 58: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 59: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	2,   // 60: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 61: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	198, // 62: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	110, // 63: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	194, // 64: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 65: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	85,  // 66: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	200, // 67: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	196, // 68: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	196, // 69: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	154, // 70: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	91,  // 71: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	92,  // 72: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	91,  // 73: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	196, // 74: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	24,  // 75: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	154, // 76: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	96,  // 77: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	24,  // 78: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	154, // 79: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	110, // 80: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	196, // 81: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	111, // 82: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	100, // 83: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	105, // 84: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	141, // 85: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	185, // 86: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	80,  // 87: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	78,  // 88: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	79,  // 89: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	163, // 90: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	109, // 91: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	73,  // 92: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	73,  // 93: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	12,  // 94: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	109, // 95: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	109, // 96: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	112, // 97: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	113, // 98: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	114, // 99: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	114, // 100: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	121, // 101: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	115, // 102: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	16,  // 103: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	129, // 104: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	125, // 105: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	129, // 106: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	128, // 107: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	128, // 108: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	130, // 109: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	130, // 110: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 111: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	130, // 112: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	130, // 113: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	133, // 114: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	134, // 115: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	137, // 116: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	137, // 117: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	137, // 118: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 119: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	148, // 120: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	151, // 121: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	149, // 122: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	154, // 123: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 124: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	156, // 125: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	121, // 126: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	156, // 127: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 128: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	148, // 129: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	109, // 130: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	164, // 131: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	163, // 132: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	108, // 133: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	164, // 134: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	167, // 135: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	167, // 136: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	173, // 137: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	174, // 138: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	176, // 139: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	176, // 140: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	176, // 141: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 142: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 143: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	181, // 144: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 145: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 146: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	150, // 147: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	184, // 148: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	151, // 149: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 150: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 151: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	189, // 152: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	188, // 153: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 154: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	198, // 155: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	198, // 156: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	198, // 157: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	195, // 158: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	194, // 159: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	189, // 160: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	193, // 161: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	154, // 162: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	199, // 163: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 164: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 165: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	194, // 166: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 167: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	189, // 168: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	206, // 169: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	206, // 170: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	206, // 171: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	172, // [172:172] is the sub-list for method output_type
+	172, // [172:172] is the sub-list for method input_type
+	172, // [172:172] is the sub-list for extension type_name
+	169, // [169:172] is the sub-list for extension extendee
+	0,   // [0:169] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -17336,7 +17451,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   204,
+			NumMessages:   205,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -317,7 +317,8 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 		a.addStep(f, &command.Step{Action: StepReopen, Reason: listChanged})
 	}
 	for _, vote := range Votes(leader) { // without the notes, which are sealed for the leader
-		f.Steps = append(f.Steps, &command.Step{Action: StepDecide, By: vote.By, AtNs: vote.AtNs, Outcome: vote.Outcome, Reason: vote.Reason})
+		f.Steps = append(f.Steps, &command.Step{Action: StepDecide, By: vote.By, AtNs: vote.AtNs, Outcome: vote.Outcome, Reason: vote.Reason,
+			Location: vote.Location})
 	}
 	f.State, f.Follows, f.Desk = CaseDecided, leader.Session, QueueCompliance
 	if p.Outcome == Approved { // an entry can enrol one customer, so a TICK moves the face
@@ -329,6 +330,7 @@ func (a *applier) settleFollower(f, leader *command.Case, p *command.DecideCase)
 	}
 	e := a.followerEvent(audit.ReviewSettle, f, leader)
 	e.Reason, e.Facts["outcome"] = p.Reason, p.Outcome
+	e.Facts = p.Location.Value().AddTo(e.Facts)
 	a.Events = append(a.Events, e)
 	return a.finishCase(f, s, p.Outcome)
 }

@@ -44,6 +44,9 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if p.Outcome != Approved && p.Outcome != Rejected || p.Reason == "" {
 		return refuse(Malformed)
 	}
+	if p.Location, err = a.acceptLocation(p.Location); err != nil {
+		return err
+	}
 	before, e := Votes(c), a.Events[0]
 	if err := a.requireFourEyes(SamePerson, votesAsProposals(c)...); err != nil {
 		return err
@@ -57,7 +60,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 			return err
 		}
 	}
-	vote := a.addStep(c, &command.Step{Action: StepDecide, Outcome: p.Outcome, Reason: p.Reason, Note: p.Note})
+	vote := a.addStep(c, &command.Step{Action: StepDecide, Outcome: p.Outcome, Reason: p.Reason, Note: p.Note, Location: p.Location})
 	if accepting.needsTwo() {
 		vote.Diligence, vote.Index = p.Diligence, a.entry.Index
 	}

@@ -175,6 +175,7 @@ func (g *generator) clusterMove() {
 		g.step(g.join(invitation, m))
 	default:
 		g.step(g.members.step(g.world, g.r))
+		g.step(g.change(&command.ChangeMember{Node: oneOf(g, append(g.present(), "nod_none")...), Location: g.someLocation()}))
 	}
 }
 

@@ -252,6 +252,7 @@ func (g *generator) caseMove() {
 	default:
 		c := g.vote(s.Id, who, oneOf(g, state.Approved, state.Approved, state.Rejected))
 		p := decoded[command.DecideCase](g.t, c)
+		p.Location = g.someLocation()
 		if p.Screened = g.screened(); p.Outcome == state.Approved && g.oneIn(3) {
 			p.SameAs = g.pick(state.Approved).Subject
 		}

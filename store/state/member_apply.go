@@ -169,6 +169,9 @@ func (a *applier) addMember(p *command.Join) error {
 	if uint64(m.Commands) < metaUint64(a, metaVersion) {
 		return refuse(VersionUnsupported)
 	}
+	if m.Location, err = a.acceptLocation(m.Location); err != nil {
+		return err
+	}
 	m.JoinedNs = a.ProposedAtNs
 	a.answer.Id = m.Id
 	return a.store(members, key(m.Id), m)
@@ -208,6 +211,11 @@ func (a *applier) changeMember(p *command.ChangeMember) error {
 	}
 	if p.Draining != nil {
 		m.Draining = *p.Draining
+	}
+	if p.Location != nil {
+		if m.Location, err = a.acceptLocation(p.Location); err != nil {
+			return err
+		}
 	}
 	if p.Witness != nil {
 		if len(*p.Witness) > maxWitness {

@@ -25,6 +25,7 @@ func (c *checker) checkMembers() error {
 			{m.Id == string(k), "the member's row key does not match its content"},
 			{len(m.Key) == sha256.Size, "the member's key is not a SHA-256 hash"},
 			{isValidAddress(m.Address), "the member's address is invalid"},
+			{isValidLocation(m.Location), "the member's location is invalid"},
 			{m.JoinedNs > 0, "the member has no join time"},
 			{m.RemovedNs != 0 || uint64(m.Commands) >= metaUint64(c, metaVersion), "the member does not support the active command version"},
 		} {

@@ -42,6 +42,15 @@ type Proposer struct {
 	Cluster Cluster
 	Now     func() time.Time
 	Rand    io.Reader
+	// Location holds the node's zone, site and country.
+	Location audit.Location
+}
+
+// Here returns this node's location, as a decision records it.
+func (p *Proposer) Here() audit.Location {
+	l := p.Location
+	l.Node = p.Node
+	return l
 }
 
 // Idempotency identifies a request for retries. It is nil if the client sent no idempotency key.
@@ -91,6 +100,9 @@ func (p *Proposer) Propose(ctx context.Context, c access.Caller, t command.Type,
 	}
 	for _, e := range events {
 		e.Id = id.New(id.Event, now, p.Rand)
+		if audit.Action(e.Action).RecordsLocation() {
+			e.Facts = p.Location.AddTo(e.Facts)
+		}
 	}
 	cmd.Events = events
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), commitTimeout)

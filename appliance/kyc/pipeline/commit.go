@@ -52,6 +52,7 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	}
 	d := records.Decision{Outcome: records.Outcome(r.Decision), Score: r.Score, Assurance: r.Assurance, Reasons: []records.Reason{},
 		Signals: r.Signals, Rules: r.Rules, Settings: by.Name(), Nearest: toCounterfactual(r.Turn), Models: r.Models, TimingsMS: r.TimingsMS}
+	d.Location = p.store.Here()
 	for _, e := range records.SortedEvidence(row.Evidence) {
 		if e.Refused == "" {
 			d.Evidence = append(d.Evidence, e.Id)

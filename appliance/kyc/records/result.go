@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
+	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
@@ -33,6 +34,8 @@ type Decision struct {
 	Evidence []string `json:"evidence,omitempty"`
 	// Settings names the tenant's settings version, or is empty for the built-in settings.
 	Settings string `json:"settings,omitempty"`
+	// Location is where the node that decided ran at that time. It is absent in decisions of earlier releases.
+	Location audit.Location `json:"location,omitzero"`
 	// Nearest is the smallest change that would alter the outcome. It is nil if none is close, and in
 	// decisions of earlier releases.
 	Nearest *Counterfactual `json:"nearest,omitempty"`

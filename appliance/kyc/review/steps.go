@@ -96,7 +96,7 @@ func (s *Service) Decide(ctx context.Context, c access.Caller, of string, d Deci
 		return nil, err
 	}
 	for {
-		p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason}
+		p := &command.DecideCase{Session: row.Session, Outcome: d.Outcome, Reason: d.Reason, Location: command.NewLocation(s.store.Here())}
 		if d.Outcome == state.Approved {
 			if p.Followers, err = s.store.Followers(c.Tenant, row.Session); err != nil { // first, so that their hits are checked
 				return nil, err

@@ -42,7 +42,7 @@ func (s *Service) simulateReviewer(ctx context.Context, row *command.Session, ou
 		e.Subject, e.Facts = row.Subject, map[string]string{"session": row.Id}
 		return e
 	}
-	vote := &command.DecideCase{Session: row.Id, Outcome: outcome, Reason: "test"}
+	vote := &command.DecideCase{Session: row.Id, Outcome: outcome, Reason: "test", Location: command.NewLocation(s.store.Here())}
 	var err error
 	if outcome == state.Approved {
 		vote.Screened, err = s.CheckCleared(ctx, row.Tenant, row.Id)

@@ -337,6 +337,7 @@ func (l *Service) newReport(e *bundle.Export, start, end signedCheckpoint) (bund
 		return nil, err
 	}
 	m := report.Meta{Origin: e.Origin, Tenant: tenant, Cluster: cluster, From: e.From, To: e.To, Nonce: e.Nonce, Version: l.Version}
+	m.ExportedAt = audit.Location{Site: l.Location.Site, Country: l.Location.Country} // all nodes of a site make the same bundle
 	if e.System != nil {
 		m.Anchors = len(e.System.Anchors)
 	}

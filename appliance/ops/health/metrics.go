@@ -203,6 +203,13 @@ func (m *Metrics) registerCluster(s Sources) {
 			}
 			return most
 		}},
+		{"gatehouse_cluster_round_trip_seconds", "The longest round trip from this node to another.", func(o *membership.Overview) float64 {
+			most := 0.0
+			for _, m := range o.Members {
+				most = max(most, m.RoundTrip.Seconds())
+			}
+			return most
+		}},
 		{"gatehouse_cluster_certificate_expiry_seconds", "When this node's cluster certificate expires, in Unix time; 0 if it has none.",
 			func(o *membership.Overview) float64 {
 				for _, m := range o.Members {

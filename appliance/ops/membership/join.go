@@ -82,6 +82,7 @@ func (s *Service) Handle(mux *http.ServeMux) {
 		}
 		writeResponse(w, report, nil)
 	})
+	mux.HandleFunc("GET "+pingPath, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
 	mux.HandleFunc("POST "+certificatePath, s.serveCertificate)
 	mux.HandleFunc("POST "+transferPath, s.serveTransfer)
 	mux.HandleFunc("POST "+demotePath, s.serveDemote)

@@ -80,6 +80,7 @@ type node struct {
 	directory *membership.Directory
 	acts      *proposal.Proposer
 	says      atomic.Pointer[membership.Report] // its own report; nil reports one worker
+	distant   atomic.Pointer[string]            // a node whose requests are delayed
 	log       *bytes.Buffer                     // to be read once it has stopped; nil: none
 	ran       chan error                        // Raft's exit error
 	end       func()
@@ -153,7 +154,12 @@ func (n *node) open(t testing.TB, how cluster.StartMode) {
 	n.raft.RegisterHandlers(mux)
 	n.Handle(mux)
 	n.HandleJoin(join)
-	n.port.Serve(peer.RPC, mux)
+	n.port.Serve(peer.RPC, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if far := n.distant.Load(); far != nil && *far == peer.SenderID(r) {
+			time.Sleep(11 * time.Millisecond)
+		}
+		mux.ServeHTTP(w, r)
+	}))
 	n.port.Serve(peer.Join, join)
 	go func() { _ = n.port.Run() }()
 	ran, raft := make(chan error, 1), n.raft // the node may be opened again before this ends

@@ -40,6 +40,8 @@ type Report struct {
 	// DER. Earlier releases send neither.
 	API            string `json:"api,omitempty"`
 	APICertificate []byte `json:"api_certificate,omitempty"`
+	// RoundTrips holds the round trip to each member for which it is known. Earlier releases do not send it.
+	RoundTrips map[string]time.Duration `json:"round_trips_ns,omitempty"`
 	// Alarms lists the node's active alarms. A newer release may send unknown kinds.
 	Alarms []alarm.Kind `json:"alarms,omitempty"`
 	// Trusts lists the CAs that the node trusts, and Certified is the CA that issued its certificate. Each is
@@ -125,6 +127,7 @@ func (s *Service) buildReport() Report {
 	sum := s.Keys.RingSum()
 	r.Sealed, r.Ring, r.Clock = s.Keys.Sealed(), fmt.Sprintf("%x", sum), s.Now().UTC()
 	r.Trusts, r.Certified = s.Directory.TrustedCAs(), s.Identity.Issuer()
+	r.RoundTrips = s.roundTrips.measured()
 	r.Pictures, r.PictureBytes = format.MediaTypes(), int64(picture.DefaultLimits().Bytes)
 	return r
 }

@@ -54,6 +54,8 @@ type Config struct {
 	Port      *peer.Port
 	Identity  *Identity
 	Directory *Directory
+	// ProbeInterval is the time between measurements of the round trips. The default is a second.
+	ProbeInterval time.Duration
 	// Local returns this node's own report.
 	Local func() Report
 	// ResizeLocal changes this node's workers and devices on behalf of a caller.
@@ -72,6 +74,7 @@ type Service struct {
 	exclusionLogged  time.Time  // when the node last logged that it is excluded
 	warnNotFinalised sync.Once  // logs once that no node can join yet
 	watch            peerTracker
+	roundTrips       roundTrips
 }
 
 // New returns a Service. Call Run to monitor the other members.

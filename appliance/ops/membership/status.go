@@ -48,6 +48,9 @@ type MemberStatus struct {
 	// Commands is the newest command version that the member has announced.
 	Commands uint32
 	Replaces string // name of the member that it will replace, if any
+	Location audit.Location
+	// RoundTrip is the round trip from this node, or 0 if it is not known.
+	RoundTrip time.Duration
 }
 
 // Votes reports whether the member counts for the quorum.
@@ -94,6 +97,9 @@ func (s *Service) Overview() (*Overview, error) {
 		}
 		m := s.memberStatus(k, newest)
 		m.Commands = rows[i].Commands
+		if m.Location = rows[i].Location.Value(); k.Node == s.Node {
+			m.Location = s.Location // a single node has no row
+		}
 		if by := rows[i].Replaces; slices.ContainsFunc(rows, func(o *command.Member) bool { return o.Id == by && o.RemovedNs == 0 }) {
 			m.Replaces = s.Directory.Name(rows[i].Replaces)
 		}
@@ -125,6 +131,7 @@ func (s *Service) Overview() (*Overview, error) {
 		o.Advice = append(o.Advice, p.Detail+". "+p.Next)
 	}
 	o.addAdvice(voters, up, withheld)
+	o.addLocationAdvice()
 	return o, nil
 }
 
@@ -141,6 +148,7 @@ func (s *Service) memberStatus(k Member, newest uint64) MemberStatus {
 	if m.Up {
 		m.Lag = newest - min(newest, w.report.Applied)
 		m.Skew = w.report.Clock.Sub(w.at)
+		m.RoundTrip = s.roundTrips.measured()[k.Node]
 	} else if w.err != nil {
 		m.Error = w.err.Error()
 	}
@@ -198,7 +206,7 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 		}
 		for _, k := range m.Report.Alarms {
 			switch {
-			case !m.Up, k == alarm.Full, k == alarm.Skewed: // these have their own messages
+			case !m.Up, k == alarm.Full, k == alarm.Skewed, k == alarm.ZoneMajority, k == alarm.SlowLink: // these have their own messages
 			case k.Description() == "":
 				say("%s has an alarm that this node does not know, %.64q: see the log there.", name, k)
 			default:

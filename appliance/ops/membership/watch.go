@@ -86,6 +86,7 @@ func (s *Service) Run(ctx context.Context) {
 	var own sync.WaitGroup
 	defer own.Wait()
 	own.Go(func() { s.maintainIdentity(ctx) })
+	own.Go(func() { s.probePeers(ctx) })
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for led := ""; ; {
@@ -113,14 +114,15 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// maintainIdentity keeps this node's certificate and announced address up to date until ctx ends. It runs apart
-// from the polls, because its requests may go to a leader that hangs.
+// maintainIdentity keeps this node's certificate, announced address and location up to date until ctx ends. It runs
+// apart from the polls, because its requests may go to a leader that hangs.
 func (s *Service) maintainIdentity(ctx context.Context) {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
 	for {
 		s.renewCertificateIfDue(ctx)
 		s.announceAddress(ctx)
+		s.announceLocation(ctx)
 		select {
 		case <-ctx.Done():
 			return

@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/wording"
 	"gatehouse/engine"
+	"gatehouse/store/audit"
 )
 
 const kycFormat = "gatehouse/kyc-report/1"
@@ -158,6 +159,7 @@ type Decision struct {
 	Rules       string                `json:"rules"`
 	Settings    string                `json:"settings,omitempty"` // empty for the built-in ones
 	Models      []measurement.Model   `json:"models"`
+	Location    audit.Location        `json:"location,omitzero"`
 	Assurance   measurement.Assurance `json:"assurance"`
 }
 
@@ -188,14 +190,15 @@ const (
 
 // Step is something that a reviewer did in a case.
 type Step struct {
-	At        time.Time `json:"at"`
-	By        Actor     `json:"by,omitzero"`
-	Action    string    `json:"action"`
-	Outcome   string    `json:"outcome,omitempty"`
-	Reason    string    `json:"reason,omitempty"`
-	Text      string    `json:"text"`
-	Note      string    `json:"note,omitempty"`
-	Diligence string    `json:"due_diligence,omitempty"`
+	At        time.Time      `json:"at"`
+	By        Actor          `json:"by,omitzero"`
+	Action    string         `json:"action"`
+	Outcome   string         `json:"outcome,omitempty"`
+	Reason    string         `json:"reason,omitempty"`
+	Text      string         `json:"text"`
+	Note      string         `json:"note,omitempty"`
+	Location  audit.Location `json:"location,omitzero"` // of a vote
+	Diligence string         `json:"due_diligence,omitempty"`
 }
 
 // Screening is the person's standing with the screening lists, across all sessions.

@@ -219,7 +219,7 @@ func (x *Session) decisionBlocks() []document.Block {
 		models = append(models, fmt.Sprintf("%.16s  %s", m.SHA256, m.Name))
 	}
 	all := facts(fact("Outcome", wording.Capitalise(wording.State(d.Outcome))), fact("Time", formatTime(d.At)),
-		fact("Reasons", d.reasonsText()), fact("Score", score),
+		fact("Decided on", d.Location.String()), fact("Reasons", d.reasonsText()), fact("Score", score),
 		fact("Assurance", wording.Capitalise(d.Assurance.String())), code("Rules", d.Rules), fact("Settings", cmp.Or(d.Settings, "Built-in")),
 		code("Models (SHA-256)", strings.Join(models, "\n")))
 	for i, e := range x.Earlier {
@@ -310,7 +310,8 @@ func (c *Case) blocks() []document.Block {
 	t := table("No step of a reviewer is on record.", "Who", "What and why", "Note")
 	for _, s := range c.Steps {
 		t.Rows = append(t.Rows, append([]document.Text{{Value: cmp.Or(s.By.Name, s.By.ID, "Gatehouse"), Note: formatTime(s.At)}},
-			plain(wording.Capitalise(s.Text), join("\n", s.Note, prefixed("Enhanced due diligence: ", s.Diligence)))...))
+			plain(join("\n", wording.Capitalise(s.Text), prefixed("Recorded on ", s.Location.String())),
+				join("\n", s.Note, prefixed("Enhanced due diligence: ", s.Diligence)))...))
 	}
 	return append(blocks, t)
 }

@@ -133,7 +133,7 @@ func (s *Service) addResult(x *Session, u *keys.Subject, row *command.Session) e
 
 func newDecision(d *records.Decision) *Decision {
 	out := &Decision{Outcome: d.Outcome, Score: d.Score, Reasons: nonNil(d.Reasons), Checks: []Check{}, NotScreened: d.NotScreened(), Rules: d.Rules,
-		Settings: d.Settings, Models: nonNil(d.Models), Assurance: d.Assurance}
+		Settings: d.Settings, Models: nonNil(d.Models), Assurance: d.Assurance, Location: d.Location}
 	for _, signal := range d.Signals {
 		out.Checks = append(out.Checks, Check{ruleset.Label(signal.Name), signal})
 	}
@@ -175,7 +175,7 @@ func (s *Service) steps(c access.Caller, of *review.Case) []Step {
 	all := []Step{}
 	for i, one := range of.Steps {
 		all = append(all, Step{At: timeFromNs(one.AtNs), By: s.actor(c, one.By.GetId()), Action: one.Action, Outcome: one.Outcome, Reason: one.Reason,
-			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: of.Notes[i], Diligence: of.Diligence[i]})
+			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: of.Notes[i], Diligence: of.Diligence[i], Location: one.Location.Value()})
 	}
 	for _, one := range of.Remarks {
 		all = append(all, Step{At: one.At, By: s.actor(c, one.By), Action: stepNote, Text: "added a note", Note: one.Text})

@@ -147,7 +147,7 @@ func (v *requestContext) activity(c *review.Case, s *session.Session) []ui.Histo
 	all = append(all, ui.HistoryEntry{At: timeFromNs(c.OpenedNs), Text: "Entered the queue"})
 	for i, one := range c.Steps {
 		all = append(all, ui.HistoryEntry{At: timeFromNs(one.AtNs), Who: v.actorName(one.By.GetId()),
-			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: c.Notes[i], Diligence: c.Diligence[i]})
+			Text: wording.Step(one.Action, one.Outcome, one.Reason), Note: c.Notes[i], Diligence: c.Diligence[i], Location: one.Location.Value().String()})
 	}
 	for _, one := range c.Remarks {
 		all = append(all, ui.HistoryEntry{At: one.At, Who: v.actorName(one.By), Text: "added a note", Note: one.Text})

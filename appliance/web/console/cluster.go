@@ -108,7 +108,10 @@ func nodeView(m *membership.MemberStatus, whole bool) ui.Node {
 		return out
 	}
 	out.State, out.Well = memberHealth(m)
-	out.Address = m.Address
+	out.Address, out.Location = m.Address, m.Location.String()
+	if m.RoundTrip > 0 {
+		out.RoundTrip = fmt.Sprintf("%.1f ms", m.RoundTrip.Seconds()*1000)
+	}
 	if !m.Up || m.Seen.IsZero() { // its last report may be stale
 		return out
 	}

@@ -39,7 +39,7 @@ func (v *requestContext) showSession() error {
 	p.Erased, p.HasLink = s.State == state.Erased, s.Ticket != nil
 	p.MayBlock = v.mayOpen("addBlocked") && s.Decision != nil && (hasEvidence(s.Session, state.SlotSelfie) || s.Session.DiscardSelfie)
 	for _, one := range s.Votes {
-		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason)}
+		step := ui.HistoryEntry{At: timeFromNs(one.AtNs), Text: wording.Step(one.Action, one.Outcome, one.Reason), Location: one.Location.Value().String()}
 		if session.IsStaff(v.who) {
 			step.Who = v.Staff.Name(v.who.Tenant, one.By.GetId())
 		} else { // the reason may be a substitute, and a compliance officer's name would hint at screening
@@ -143,7 +143,8 @@ func decisionView(d *records.Decision) *ui.Decision {
 	if d == nil {
 		return nil
 	}
-	out := &ui.Decision{Outcome: stateText(d.Outcome), Assurance: d.Assurance.String(), Rules: d.Rules, NotScreened: d.NotScreened()}
+	out := &ui.Decision{Outcome: stateText(d.Outcome), Assurance: d.Assurance.String(), Rules: d.Rules, NotScreened: d.NotScreened(),
+		Location: d.Location.String()}
 	if d.Score != nil {
 		out.Score = fmt.Sprintf("%.0f of 100", *d.Score)
 	}

@@ -264,7 +264,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 
 func caseStepResponse(s *command.Step) api.CaseStep {
 	return api.CaseStep{Action: api.CaseAction(s.Action), By: s.By.GetId(), At: timeFromNs(s.AtNs),
-		Outcome: ptrOrNil(api.CaseOutcome(s.Outcome)), Reason: ptrOrNil(s.Reason)}
+		Outcome: ptrOrNil(api.CaseOutcome(s.Outcome)), Reason: ptrOrNil(s.Reason), Location: locationResponse(s.Location.Value())}
 }
 
 // reviewResponse returns the outcome of the reviewers' votes, or nil if there are none.

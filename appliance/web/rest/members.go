@@ -65,6 +65,7 @@ func (s *Server) writeClusterHealth(w http.ResponseWriter) error {
 
 func memberResponse(m *membership.MemberStatus) api.Member {
 	out := api.Member{Node: m.Node, Name: m.Name, Address: m.Address, Role: api.MemberRole(m.Role), Up: m.Up, Draining: m.Draining, Error: ptrOrNil(m.Error)}
+	out.Location, out.RoundTripMs = locationResponse(m.Location), ptrOrNil(float64(m.RoundTrip.Microseconds())/1000)
 	if !m.Expiry.IsZero() {
 		out.CertificateExpiresAt = &m.Expiry
 	}

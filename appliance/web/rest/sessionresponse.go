@@ -147,6 +147,7 @@ func decisionResponse(d *records.Decision, codes []string, said responseOptions)
 		out.Evidence = &d.Evidence
 	}
 	out.Settings, out.NotScreened = ptrOrNil(d.Settings), ptrOrNil(d.NotScreened())
+	out.Location = locationResponse(d.Location)
 	out.Assurance = &api.Assurance{Document: d.Assurance.Document, CloningExcluded: d.Assurance.CloningExcluded, Presence: d.Assurance.Presence}
 	if len(d.Assurance.Waived) > 0 {
 		out.Assurance.Waived = &d.Assurance.Waived

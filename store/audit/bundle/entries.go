@@ -88,6 +88,7 @@ func (c *verifier) checkLeaf(seq int64, b []byte) {
 		c.v.start = parseEpochStart(c.m.Origin, l)
 	}
 	c.checkTime(seq, l)
+	c.v.countDecision(l)
 	if c.m.Challenge != nil && seq == *c.m.Challenge && recordsNonce(l, c.m.Nonce) {
 		c.fresh = true
 	}

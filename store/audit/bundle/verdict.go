@@ -53,6 +53,11 @@ type Verdict struct {
 	Exported  time.Time  `json:"exported,omitzero"`
 	Nonce     string     `json:"nonce,omitempty"` // the auditor's nonce in the bundle
 
+	// Locations counts the decisions by where they were made; an empty location stands for those that record none.
+	// Elsewhere counts the decisions beyond the first maxLocations locations.
+	Locations []DecisionCount `json:"locations,omitempty"`
+	Elsewhere int64           `json:"decisions_elsewhere,omitempty"`
+
 	// Evidence is set if a fork can be proved to a third party.
 	Evidence *trust.Evidence `json:"evidence,omitempty"`
 

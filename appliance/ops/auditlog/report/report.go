@@ -6,6 +6,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -25,6 +26,8 @@ type Meta struct {
 	Nonce                   string // the auditor's nonce; may be empty
 	Anchors                 int    // number of this log's anchors in the bundle's part of the system log
 	Version                 string // version of the program that made the bundle
+	// ExportedAt holds the site and country in which the bundle was made.
+	ExportedAt audit.Location
 }
 
 // Head describes a checkpoint and its signers.
@@ -54,6 +57,7 @@ type Report struct {
 	kinds                    [numKinds]int64
 	outcomes, reasons        tally
 	rules, models            tally
+	locations                tally // of decisions
 	ends                     tally // verifications that ended without a decision
 	reviews, reviewDecisions tally
 	accesses, logAccesses    tally
@@ -101,6 +105,9 @@ func (r *Report) Add(l *audit.Leaf) error {
 	}
 	if revealsPersonalData(l.Action) {
 		r.accesses.add(l, actorLabel(l), actionLabel(l.Action), l.Reason)
+	}
+	if where, decided := l.DecisionLocation(); decided {
+		r.locations.add(l, cmp.Or(where.String(), "not recorded"))
 	}
 	r.countAction(l)
 	return nil

@@ -42,7 +42,7 @@ func (r *Report) rangeSection(run *coverage) section {
 	t := newTable("range-facts", "What this report covers", "", column{"", words}, column{"", code})
 	for _, f := range [...]struct{ name, value string }{
 		{"Log", m.Origin}, {"Tenant", m.Tenant}, {"Cluster", m.Cluster},
-		{"Program", m.Version}, {"Auditor's nonce", m.Nonce},
+		{"Program", m.Version}, {"Exported at", m.ExportedAt.String()}, {"Auditor's nonce", m.Nonce},
 	} {
 		if f.value != "" {
 			t.addRow(f.name, sanitise(f.value, maxMeta))
@@ -123,6 +123,7 @@ func (r *Report) decisionSection() section {
 			r.ends.shareTable("ends", "Verifications without a decision", "reason", "No verification ended without a decision.",
 				column{"What", words}, column{"Reason", code}),
 			r.rules.timeTable("rules", "Rules that decided", "version", "No verification was decided.", column{"Version", code}),
+			r.locations.timeTable("locations", "Where the rules and reviewers decided", "location", "Nothing was decided.", column{"Location", words}),
 			r.models.timeTable("models", "Models used in decisions", "model", "No decision names a model.", column{"Model", code}),
 		},
 		Figure: r.days.buildFigure("decisions-plot", "Verifications",

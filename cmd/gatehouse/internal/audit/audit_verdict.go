@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -97,6 +98,12 @@ func (a *verdictOutput) writeDetails(w *strings.Builder) {
 	cli.WriteField(w, "exported", cli.FormatTime(a.Exported))
 	if a.Nonce != "" {
 		cli.WriteField(w, "nonce", a.Nonce)
+	}
+	for _, l := range a.Locations {
+		cli.WriteField(w, "decided", cli.Plural(int(l.Decisions), "time")+": "+cmp.Or(l.Location.String(), "no location recorded"))
+	}
+	if a.Elsewhere > 0 {
+		cli.WriteField(w, "decided", cli.Plural(int(a.Elsewhere), "time")+": in further locations")
 	}
 	cli.WriteField(w, "erasures", fmt.Sprint(a.Erasures))
 	if a.Disclosed > 0 {

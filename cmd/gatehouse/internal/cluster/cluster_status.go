@@ -21,6 +21,9 @@ joining or inference), whether the node is reachable, how many log entries it is
 its release, its workload, and any problems. Below the table it lists what you should do,
 most urgent first. If nothing is listed, there is nothing to do.
 
+If the nodes have a zone, site or country, a second table shows them. The command warns
+if a majority of the voters shares a zone, or a round trip takes more than 10 ms.
+
 You can ask any node. The addresses and certificates of all nodes are saved in the profile,
 so that commands fail over to another node if the profile's own node is down.
 
@@ -124,6 +127,7 @@ func describeCluster(s *api.Cluster) string {
 	if s.Authority != nil {
 		fmt.Fprintf(&w, "  %s\n", describeRotation(s))
 	}
+	writeLocations(&w, s.Members)
 	for _, a := range s.Advice {
 		fmt.Fprintf(&w, "\n  * %s\n", cli.OneLine(a))
 	}

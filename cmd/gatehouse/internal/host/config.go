@@ -169,6 +169,7 @@ func configSections() []configSection {
 		{"The API and the console for clients", []string{"listen", "console", "name", "certificate", "key"}},
 		{"The capture page for customers' phones", []string{"capture", "capture-url", "capture-certificate", "capture-key", "capture-proxy"}},
 		{"The other servers of the cluster", []string{"peer", "peer-listen", "node-name"}},
+		{"Where this server is", []string{"zone", "site", "country"}},
 		{"Copies of the audit log for the bank's log collection", []string{"forward"}},
 		{"What the node may connect to", []string{"webhook-allow", "webhook-ca", "provider-allow"}},
 		{"Faces of people who were not approved", []string{"applicant-days", "applicant-documents"}},

@@ -183,6 +183,7 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&r.config.Peer, "peer", "", "`HOST:PORT` at which the other nodes of a cluster connect to this one (default: as at the previous start)")
 	fs.StringVar(&r.config.PeerListen, "peer-listen", "", "listen for the other nodes on this `ADDRESS` (default: that of --peer)")
 	fs.StringVar(&r.config.Name, "node-name", "", "human-readable `NAME` of the node, for example server-1 (default: as before)")
+	defineLocation(fs, &r.config.Location)
 	fs.IntVar(&r.config.Queue, "queue", 0, "queue at most `N` verifications (default 0: 32 per worker in a burst, 1.5 s of work under sustained overload)")
 	fs.IntVar(&r.days, "applicant-days", 30, "keep the face of a person who was not approved for `N` days")
 	fs.IntVar(&r.config.Attempts.Documents, "applicant-documents", 3,

@@ -482,6 +482,9 @@ func describeStep(w *strings.Builder, name string, s *api.CaseStep) {
 		text += "; " + *s.Note
 	}
 	cli.WriteField(w, name, text)
+	if s.Location != nil {
+		cli.WriteField(w, "recorded on", cli.FormatLocation(s.Location))
+	}
 	if s.DueDiligence != nil {
 		cli.WriteField(w, "due diligence", *s.DueDiligence)
 	}

@@ -74,6 +74,9 @@ func describeSession(s *api.Session) string {
 			review.DecidedBy = "the reviewers"
 		}
 		fmt.Fprintf(&w, "\nReview: %s\n", cli.OneLine(describe(&review)))
+		if n := len(review.Votes); n > 0 && review.Votes[n-1].Location != nil {
+			cli.WriteField(&w, "recorded on", cli.FormatLocation(review.Votes[n-1].Location))
+		}
 		for _, v := range s.Review.Votes[:max(0, len(s.Review.Votes)-1)] {
 			describeStep(&w, "earlier vote", &v)
 		}
@@ -141,6 +144,9 @@ func describeDecision(w *strings.Builder, s *api.Session) {
 		fmt.Fprintf(w, "  %-34s %8.1f\n", "total", total)
 	}
 	fmt.Fprintf(w, "\nRules: %s\n", cli.OneLine(d.Rules))
+	if d.Location != nil {
+		fmt.Fprintf(w, "Decided on: %s\n", cli.FormatLocation(d.Location))
+	}
 	if d.Settings != nil {
 		fmt.Fprintf(w, "Settings: %s\n", cli.OneLine(*d.Settings))
 	}

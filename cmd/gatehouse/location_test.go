@@ -1,0 +1,48 @@
+package main_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestLocationFlagsAreChecked(t *testing.T) {
+	for _, c := range [][3]string{
+		{"--country", "Germany", "such as DE"}, {"--country", "DEU", "ISO 3166-1: DE"}, {"--country", "UK", "ISO 3166-1: GB"},
+		{"--country", "EU", "not a country"}, {"--country", "QQ", "not a country"},
+		{"--zone", strings.Repeat("ü", 64), "more than 63"}, {"--site", "a\u202eb", "control character"}, {"--site", "a ", "space"},
+	} {
+		if o := gatehouse(t, "run", c[0], c[1]); o.code != 2 || !strings.Contains(o.stderr, c[2]) {
+			t.Errorf("%s %q: %+v", c[0], c[1], o)
+		}
+	}
+}
+
+func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
+	s := serve(t, "--zone", "room 1", "--site", "Zürich", "--country", "ch")
+	s.enrol(t, "branch", "operator")
+	s.enrol(t, "audit", "auditor")
+	says := func(o outcome, texts ...string) {
+		t.Helper()
+		for _, text := range texts {
+			if o.code != 0 || !strings.Contains(o.stdout, text) {
+				t.Errorf("want %q: %+v", text, o)
+			}
+		}
+	}
+	const where = "zone room 1, site Zürich, country CH"
+	v := s.verify(t, "branch")
+	says(s.as(t, "branch", "session", "get", v.ID), "Decided on: node nod_", where)
+
+	dir := t.TempDir()
+	policy, bundle := filepath.Join(dir, "policy"), filepath.Join(dir, "log.ekab")
+	if err := os.WriteFile(policy, []byte(s.as(t, "audit", "audit", "trust").stdout), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	says(s.as(t, "audit", "audit", "export", "--out", bundle), bundle)
+	says(gatehouse(t, "audit", "verify", bundle, "--trust", policy), "1 time: "+where)
+	members := unpack(t, readFile(t, bundle))
+	says(outcome{stdout: string(members[len(members)-1].body)}, "Exported at", ">site Zürich, country CH<", where)
+	says(s.as(t, "admin", "cluster", "status"), "ZONE", "room 1  Zürich  CH")
+}
