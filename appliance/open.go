@@ -412,6 +412,10 @@ func (n *Node) openAPI() error {
 	if !n.seal.Sealed() {
 		n.faces.Load()
 	}
+	imports, err := n.openImports()
+	if err != nil {
+		return err
+	}
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
@@ -424,6 +428,7 @@ func (n *Node) openAPI() error {
 			}}),
 		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
+		Imports:  imports,
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {

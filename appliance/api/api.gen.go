@@ -1230,7 +1230,10 @@ type AuditQuery struct {
 
 	// Before Before this time
 	Before *time.Time `json:"before,omitempty"`
-	Cursor *string    `json:"cursor,omitempty"`
+
+	// Cluster Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last
+	Cluster *string `json:"cluster,omitempty"`
+	Cursor  *string `json:"cursor,omitempty"`
 
 	// Epoch An epoch closed by a recovery (default: the current one)
 	Epoch  *int64  `json:"epoch,omitempty"`
@@ -1251,6 +1254,9 @@ type AuditRange struct {
 
 	// Before Instead of `to`: events before this time
 	Before *time.Time `json:"before,omitempty"`
+
+	// Cluster Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last
+	Cluster *string `json:"cluster,omitempty"`
 
 	// Epoch An epoch closed by a recovery (default: the current one)
 	Epoch *int64 `json:"epoch,omitempty"`
@@ -4471,6 +4477,54 @@ type Tenant struct {
 	Test *TenantTest `json:"test,omitempty"`
 }
 
+// TenantImport defines model for TenantImport.
+type TenantImport struct {
+	// Abandoned Its rows are being deleted
+	Abandoned bool `json:"abandoned"`
+
+	// Cluster That exported it
+	Cluster      string `json:"cluster"`
+	Organisation string `json:"organisation"`
+
+	// ProgressAt When an upload last began or added rows; 7 days later the import is abandoned
+	ProgressAt time.Time `json:"progress_at"`
+
+	// Rows Added so far; 0 until the whole file is verified
+	Rows      int64     `json:"rows"`
+	StartedAt time.Time `json:"started_at"`
+
+	// StartedBy Who started the latest upload
+	StartedBy string `json:"started_by"`
+	Tenant    string `json:"tenant"`
+}
+
+// TenantImported defines model for TenantImported.
+type TenantImported struct {
+	// Cluster That exported it
+	Cluster string `json:"cluster"`
+
+	// Digest SHA-256 of the export's content, as its trailer states it
+	Digest string `json:"digest"`
+
+	// Events In the imported audit logs
+	Events     int64     `json:"events"`
+	ExportedAt time.Time `json:"exported_at"`
+
+	// Files Pictures, and files of lists and of the trust store
+	Files int64 `json:"files"`
+
+	// FilesDeleted Pictures that the source deleted while it wrote the export
+	FilesDeleted int64  `json:"files_deleted"`
+	Organisation string `json:"organisation"`
+	Sessions     int64  `json:"sessions"`
+	Tenant       string `json:"tenant"`
+}
+
+// TenantImports defines model for TenantImports.
+type TenantImports struct {
+	Imports []TenantImport `json:"imports"`
+}
+
 // TenantRequest defines model for TenantRequest.
 type TenantRequest struct {
 	// Name Name of the administrator's credential
@@ -4953,6 +5007,9 @@ type ListAuditEventsParams struct {
 
 	// From The first sequence number; negative counts from the end
 	From *int64 `form:"from,omitempty" json:"from,omitempty"`
+
+	// Cluster Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last
+	Cluster *string `form:"cluster,omitempty" json:"cluster,omitempty"`
 
 	// Epoch An epoch closed by a recovery (default: the current one)
 	Epoch *int64 `form:"epoch,omitempty" json:"epoch,omitempty"`
@@ -5494,6 +5551,12 @@ type GetSubjectReportParams struct {
 type GetScreeningHistoryParams struct {
 	// Purpose Why the personal data is needed; recorded in the audit log
 	Purpose PurposeHeader `json:"Purpose"`
+}
+
+// ImportTenantParams defines parameters for ImportTenant.
+type ImportTenantParams struct {
+	// Name The tenant's name in this cluster (default: the one that it had)
+	Name *string `form:"name,omitempty" json:"name,omitempty"`
 }
 
 // CreateTenantParams defines parameters for CreateTenant.

@@ -1036,6 +1036,70 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/tenant-imports:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: listTenantImports
+      x-roles: [platform_admin]
+      x-client: TenantImports
+      tags: [administration]
+      summary: The unfinished imports of tenants
+      responses:
+        "200": {description: Imports, content: {application/json: {schema: {$ref: "#/components/schemas/TenantImports"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenant-imports/{tenant}:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    put:
+      operationId: importTenant
+      x-roles: [platform_admin]
+      x-audit: tenant.import.begin
+      x-traits: [bulk]
+      tags: [administration]
+      summary: Import a tenant that another cluster has exported
+      description: |
+        The body is the export after decryption with age. The node verifies all of it before the tenant
+        appears, suspended and with the id that it had. The response can take minutes after the last byte.
+
+        After an interruption, sending the same file again continues the import. A tenant that the
+        cluster has, or has deleted, is refused.
+      parameters:
+        - {name: name, in: query, description: "The tenant's name in this cluster (default: the one that it had)", schema: {type: string, maxLength: 128}}
+      requestBody:
+        required: true
+        content:
+          application/x-tar: {schema: {type: string, format: binary}}
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "201": {description: Imported, content: {application/json: {schema: {$ref: "#/components/schemas/TenantImported"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: abandonTenantImport
+      x-roles: [platform_admin]
+      x-audit: tenant.import.abandon
+      tags: [administration]
+      summary: Abandon an unfinished import, and delete what it has added
+      responses:
+        "204": {description: Abandoned; the import is listed until its last row is deleted}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/clients:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -4070,6 +4134,7 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/LogQuery"}
         - {name: from, in: query, description: "The first sequence number; negative counts from the end", schema: {type: integer, format: int64, minimum: -1000, maximum: 9007199254740991}}
+        - {name: cluster, in: query, description: "Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last", schema: {type: string, maxLength: 64}}
         - {name: epoch, in: query, description: "An epoch closed by a recovery (default: the current one)", schema: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991}}
         - {$ref: "#/components/parameters/Limit"}
       responses:
@@ -5145,6 +5210,35 @@ components:
       type: object
       required: [tenants]
       properties: {tenants: {type: array, items: {$ref: "#/components/schemas/Tenant"}}}
+    TenantImported:
+      type: object
+      required: [tenant, organisation, cluster, exported_at, digest, sessions, files, files_deleted, events]
+      properties:
+        tenant: {type: string}
+        organisation: {type: string}
+        cluster: {type: string, description: That exported it}
+        exported_at: {type: string, format: date-time}
+        digest: {type: string, description: "SHA-256 of the export's content, as its trailer states it"}
+        sessions: {type: integer, format: int64}
+        files: {type: integer, format: int64, description: "Pictures, and files of lists and of the trust store"}
+        files_deleted: {type: integer, format: int64, description: Pictures that the source deleted while it wrote the export}
+        events: {type: integer, format: int64, description: In the imported audit logs}
+    TenantImport:
+      type: object
+      required: [tenant, organisation, cluster, started_by, started_at, progress_at, rows, abandoned]
+      properties:
+        tenant: {type: string}
+        organisation: {type: string}
+        cluster: {type: string, description: That exported it}
+        started_by: {type: string, description: Who started the latest upload}
+        started_at: {type: string, format: date-time}
+        progress_at: {type: string, format: date-time, description: "When an upload last began or added rows; 7 days later the import is abandoned"}
+        rows: {type: integer, format: int64, description: "Added so far; 0 until the whole file is verified"}
+        abandoned: {type: boolean, description: Its rows are being deleted}
+    TenantImports:
+      type: object
+      required: [imports]
+      properties: {imports: {type: array, items: {$ref: "#/components/schemas/TenantImport"}}}
     RotationRequest:
       type: object
       additionalProperties: false
@@ -6685,6 +6779,7 @@ components:
         before: {type: string, format: date-time, description: Before this time}
         cursor: {type: string, maxLength: 128}
         limit: {type: integer, minimum: 1, maximum: 200}
+        cluster: {type: string, maxLength: 64, description: "Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last"}
         epoch: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991, description: "An epoch closed by a recovery (default: the current one)"}
     AuditFound:
       type: object
@@ -6701,6 +6796,7 @@ components:
       additionalProperties: false
       properties:
         log: {$ref: "#/components/schemas/Log"}
+        cluster: {type: string, maxLength: 64, description: "Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last"}
         epoch: {type: integer, format: int64, minimum: 1, maximum: 9007199254740991, description: "An epoch closed by a recovery (default: the current one)"}
         from: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: "Size of the log before the range (default: 0)"}
         to: {type: integer, format: int64, minimum: 0, maximum: 9007199254740991, description: Size of the log after the range}

@@ -31,6 +31,9 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 	if r.Operation == "cancelSession" && have["abandoned"] != "" {
 		path = strings.Replace(path, "{session}", have["abandoned"], 1)
 	}
+	if strings.HasPrefix(r.Path, "/v1/tenant-imports/") {
+		return importExample(t, r)
+	}
 	if r.Operation == "endMonitoring" && have["monitored"] != "" {
 		path = strings.Replace(path, "{subject}", have["monitored"], 1)
 	}
@@ -175,9 +178,12 @@ func describedBody(t testing.TB, r access.Route) *Body {
 	return nil
 }
 
-// Prepare brings a case into the state that a route needs.
+// Prepare brings a case or an import into the state that a route needs.
 func (c *Client) Prepare(t testing.TB, r access.Route, of string) {
 	t.Helper()
+	if r.Operation == "abandonTenantImport" {
+		c.CutImport(t, UnfinishedImport, EmptyExport(t, UnfinishedImport))
+	}
 	decision := map[string]string{"outcome": "approved", "reason": "same_person"}
 	for _, step := range map[string][]string{"decideCase": {"claim"}, "enterIdentity": {"reopen", "claim"},
 		"escalateCase": {"claim"}, "reopenCase": {"claim", "decision"}, "retakeCase": {"claim"}}[r.Operation] {

@@ -24,7 +24,13 @@ func (c *Client) AuditEvents(ctx context.Context, log api.Log, from int64, limit
 
 // ClosedEvents is like AuditEvents for an epoch closed by a recovery. Epoch 0 means the current one.
 func (c *Client) ClosedEvents(ctx context.Context, log api.Log, epoch int, from int64, limit int) (*api.AuditEvents, error) {
-	r := newGet("v1", "audit", "events").withQuery("log", string(log)).withQuery("epoch", optionalInt(epoch)).withQuery("from",
+	return c.ImportedEvents(ctx, log, "", epoch, from, limit)
+}
+
+// ImportedEvents is like ClosedEvents for the log that an imported tenant had in another cluster. Epoch 0 means its last
+// there, and an empty cluster this one.
+func (c *Client) ImportedEvents(ctx context.Context, log api.Log, cluster string, epoch int, from int64, limit int) (*api.AuditEvents, error) {
+	r := newGet("v1", "audit", "events").withQuery("log", string(log)).withQuery("cluster", cluster).withQuery("epoch", optionalInt(epoch)).withQuery("from",
 		strconv.FormatInt(from, 10)).withQuery("limit", optionalInt(limit))
 	return doJSON[api.AuditEvents](ctx, c, r)
 }

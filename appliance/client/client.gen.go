@@ -215,6 +215,11 @@ func (c *Client) Usage(ctx context.Context) (*api.Usage, error) {
 	return doJSON[api.Usage](ctx, c, request{method: http.MethodGet, path: []string{"v1", "usage"}})
 }
 
+// TenantImports calls GET /v1/tenant-imports: The unfinished imports of tenants.
+func (c *Client) TenantImports(ctx context.Context) (*api.TenantImports, error) {
+	return doJSON[api.TenantImports](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tenant-imports"}})
+}
+
 // CreateClient calls POST /v1/clients: Create an API client.
 func (c *Client) CreateClient(ctx context.Context, key string, body api.ClientRequest) (*api.Enrolled, error) {
 	r, err := request{method: http.MethodPost, path: []string{"v1", "clients"}}.withKey(key).withJSON(body)

@@ -209,6 +209,10 @@ const (
 	TemplateEnrol     Action = "template.enrol"
 	TemplateRecompute Action = "template.recompute"
 
+	TenantImport        Action = "tenant.import"
+	TenantImportAbandon Action = "tenant.import.abandon"
+	TenantImportBegin   Action = "tenant.import.begin"
+
 	TenantChange  Action = "tenant.change"
 	TenantCreate  Action = "tenant.create"
 	TenantDelete  Action = "tenant.delete"
@@ -422,6 +426,9 @@ var actionDescriptions = []actionDescription{
 	{action: TenantCreate, text: "a tenant was created"},
 	{action: TenantDelete, text: "a tenant was deleted and its key destroyed"},
 	{action: TenantDeleteFinalise, text: "the keys of a deleted tenant were destroyed, and every node has wiped its data", since: 5},
+	{action: TenantImport, text: "a tenant was imported from another cluster", since: 5},
+	{action: TenantImportAbandon, text: "an unfinished import of a tenant was abandoned", since: 5},
+	{action: TenantImportBegin, text: "the import of a tenant was started or continued", since: 5},
 	{action: ProviderTest, text: "the settings of an identity provider were tried", since: 5},
 	{action: TenantRequest, text: "the export or deletion of a tenant was requested", since: 5},
 	{action: TenantRequestApprove, text: "the export or deletion of a tenant was approved by a second person", since: 5},

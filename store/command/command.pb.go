@@ -126,6 +126,10 @@ const (
 	Type_CHANGE_MODELS           Type = 101 // one step of it
 	Type_RECOMPUTE_TEMPLATES     Type = 104 // some stored faces get the template that they lack
 	Type_RECORD_TRIAL            Type = 107 // what a node has seen of a shadow or a canary
+	Type_BEGIN_IMPORT            Type = 224 // of a tenant that another cluster has exported
+	Type_IMPORT_ROWS             Type = 225 // some of its rows, which nobody sees yet
+	Type_FINISH_IMPORT           Type = 226 // the tenant appears
+	Type_ABANDON_IMPORT          Type = 227 // or its rows are deleted
 	Type_CHANGE_CONNECTOR_SECRET Type = 133
 	Type_ROTATE_CLIENT_KEY       Type = 164
 	Type_SET_TOKEN_ISSUER        Type = 230 // whose OAuth2 access tokens a tenant accepts
@@ -233,6 +237,10 @@ var (
 		101: "CHANGE_MODELS",
 		104: "RECOMPUTE_TEMPLATES",
 		107: "RECORD_TRIAL",
+		224: "BEGIN_IMPORT",
+		225: "IMPORT_ROWS",
+		226: "FINISH_IMPORT",
+		227: "ABANDON_IMPORT",
 		133: "CHANGE_CONNECTOR_SECRET",
 		164: "ROTATE_CLIENT_KEY",
 		230: "SET_TOKEN_ISSUER",
@@ -337,6 +345,10 @@ var (
 		"CHANGE_MODELS":           101,
 		"RECOMPUTE_TEMPLATES":     104,
 		"RECORD_TRIAL":            107,
+		"BEGIN_IMPORT":            224,
+		"IMPORT_ROWS":             225,
+		"FINISH_IMPORT":           226,
+		"ABANDON_IMPORT":          227,
 		"CHANGE_CONNECTOR_SECRET": 133,
 		"ROTATE_CLIENT_KEY":       164,
 		"SET_TOKEN_ISSUER":        230,
@@ -973,6 +985,618 @@ func (x *CreateTenant) GetAdmin() *Client {
 	return nil
 }
 
+// BeginImport starts the import of a tenant, or takes over an unfinished one.
+type BeginImport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // that it gets
+	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // that exported it
+	File          []byte                 `protobuf:"bytes,4,opt,name=file,proto3" json:"file,omitempty"`       // SHA-256 of the export's manifest
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BeginImport) Reset() {
+	*x = BeginImport{}
+	mi := &file_command_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BeginImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BeginImport) ProtoMessage() {}
+
+func (x *BeginImport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BeginImport.ProtoReflect.Descriptor instead.
+func (*BeginImport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *BeginImport) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *BeginImport) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BeginImport) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *BeginImport) GetFile() []byte {
+	if x != nil {
+		return x.File
+	}
+	return nil
+}
+
+type ImportRows struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Attempt       uint64                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	From          uint64                 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`    // the number of rows that the import has so far
+	Digest        []byte                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"` // of everything that was checked together
+	Rows          []*ImportedRow         `protobuf:"bytes,5,rep,name=rows,proto3" json:"rows,omitempty"`
+	Part          []byte                 `protobuf:"bytes,6,opt,name=part,proto3" json:"part,omitempty"` // of the next row's value, if that is too long for a command
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportRows) Reset() {
+	*x = ImportRows{}
+	mi := &file_command_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportRows) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportRows) ProtoMessage() {}
+
+func (x *ImportRows) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportRows.ProtoReflect.Descriptor instead.
+func (*ImportRows) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *ImportRows) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *ImportRows) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *ImportRows) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *ImportRows) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *ImportRows) GetRows() []*ImportedRow {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *ImportRows) GetPart() []byte {
+	if x != nil {
+		return x.Part
+	}
+	return nil
+}
+
+type ImportedRow struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Table         string                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	Key           []byte                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Value         []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedRow) Reset() {
+	*x = ImportedRow{}
+	mi := &file_command_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedRow) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedRow) ProtoMessage() {}
+
+func (x *ImportedRow) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedRow.ProtoReflect.Descriptor instead.
+func (*ImportedRow) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ImportedRow) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *ImportedRow) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *ImportedRow) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+type FinishImport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        *Tenant                `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Attempt       uint64                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Rows          uint64                 `protobuf:"varint,3,opt,name=rows,proto3" json:"rows,omitempty"`
+	Digest        []byte                 `protobuf:"bytes,4,opt,name=digest,proto3" json:"digest,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinishImport) Reset() {
+	*x = FinishImport{}
+	mi := &file_command_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinishImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinishImport) ProtoMessage() {}
+
+func (x *FinishImport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinishImport.ProtoReflect.Descriptor instead.
+func (*FinishImport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *FinishImport) GetTenant() *Tenant {
+	if x != nil {
+		return x.Tenant
+	}
+	return nil
+}
+
+func (x *FinishImport) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *FinishImport) GetRows() uint64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *FinishImport) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+type AbandonImport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Attempt       uint64                 `protobuf:"varint,2,opt,name=attempt,proto3" json:"attempt,omitempty"` // 0: whichever it is
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AbandonImport) Reset() {
+	*x = AbandonImport{}
+	mi := &file_command_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AbandonImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AbandonImport) ProtoMessage() {}
+
+func (x *AbandonImport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AbandonImport.ProtoReflect.Descriptor instead.
+func (*AbandonImport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *AbandonImport) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *AbandonImport) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+// TenantImport is an unfinished import.
+type TenantImport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	File          []byte                 `protobuf:"bytes,4,opt,name=file,proto3" json:"file,omitempty"`
+	By            *Actor                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`
+	BegunNs       int64                  `protobuf:"varint,6,opt,name=begun_ns,json=begunNs,proto3" json:"begun_ns,omitempty"`
+	ProgressNs    int64                  `protobuf:"varint,7,opt,name=progress_ns,json=progressNs,proto3" json:"progress_ns,omitempty"`
+	Attempt       uint64                 `protobuf:"varint,8,opt,name=attempt,proto3" json:"attempt,omitempty"` // the entry of the last BEGIN_IMPORT
+	Rows          uint64                 `protobuf:"varint,9,opt,name=rows,proto3" json:"rows,omitempty"`
+	Digest        []byte                 `protobuf:"bytes,10,opt,name=digest,proto3" json:"digest,omitempty"`
+	Partial       []byte                 `protobuf:"bytes,11,opt,name=partial,proto3" json:"partial,omitempty"` // the beginning of the next row's value
+	Serial        uint64                 `protobuf:"varint,12,opt,name=serial,proto3" json:"serial,omitempty"`  // the newest entry of the source that a row refers to
+	Table         string                 `protobuf:"bytes,13,opt,name=table,proto3" json:"table,omitempty"`     // of an abandoned import: in which the purge of its rows goes on
+	From          []byte                 `protobuf:"bytes,14,opt,name=from,proto3" json:"from,omitempty"`       // and at which key
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantImport) Reset() {
+	*x = TenantImport{}
+	mi := &file_command_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantImport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantImport) ProtoMessage() {}
+
+func (x *TenantImport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantImport.ProtoReflect.Descriptor instead.
+func (*TenantImport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *TenantImport) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *TenantImport) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TenantImport) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *TenantImport) GetFile() []byte {
+	if x != nil {
+		return x.File
+	}
+	return nil
+}
+
+func (x *TenantImport) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *TenantImport) GetBegunNs() int64 {
+	if x != nil {
+		return x.BegunNs
+	}
+	return 0
+}
+
+func (x *TenantImport) GetProgressNs() int64 {
+	if x != nil {
+		return x.ProgressNs
+	}
+	return 0
+}
+
+func (x *TenantImport) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *TenantImport) GetRows() uint64 {
+	if x != nil {
+		return x.Rows
+	}
+	return 0
+}
+
+func (x *TenantImport) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *TenantImport) GetPartial() []byte {
+	if x != nil {
+		return x.Partial
+	}
+	return nil
+}
+
+func (x *TenantImport) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *TenantImport) GetTable() string {
+	if x != nil {
+		return x.Table
+	}
+	return ""
+}
+
+func (x *TenantImport) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+// TenantOrigin says where an imported tenant comes from.
+type TenantOrigin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Logs          []*ImportedLog         `protobuf:"bytes,1,rep,name=logs,proto3" json:"logs,omitempty"`       // the oldest first
+	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"` // this and what follows is set by the state
+	AtNs          int64                  `protobuf:"varint,3,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	SerialOffset  uint64                 `protobuf:"varint,4,opt,name=serial_offset,json=serialOffset,proto3" json:"serial_offset,omitempty"` // added to an entry's index wherever a row of the tenant names the entry
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantOrigin) Reset() {
+	*x = TenantOrigin{}
+	mi := &file_command_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantOrigin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantOrigin) ProtoMessage() {}
+
+func (x *TenantOrigin) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantOrigin.ProtoReflect.Descriptor instead.
+func (*TenantOrigin) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *TenantOrigin) GetLogs() []*ImportedLog {
+	if x != nil {
+		return x.Logs
+	}
+	return nil
+}
+
+func (x *TenantOrigin) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *TenantOrigin) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *TenantOrigin) GetSerialOffset() uint64 {
+	if x != nil {
+		return x.SerialOffset
+	}
+	return 0
+}
+
+// ImportedLog is an audit log that another cluster wrote.
+type ImportedLog struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Origin        string                 `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	Checkpoint    string                 `protobuf:"bytes,2,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // of its end, as that cluster signed it
+	Keys          []string               `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`             // that verify the checkpoint
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedLog) Reset() {
+	*x = ImportedLog{}
+	mi := &file_command_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedLog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedLog) ProtoMessage() {}
+
+func (x *ImportedLog) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedLog.ProtoReflect.Descriptor instead.
+func (*ImportedLog) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ImportedLog) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *ImportedLog) GetCheckpoint() string {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return ""
+}
+
+func (x *ImportedLog) GetKeys() []string {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 type CreateClient struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Client        *Client                `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
@@ -982,7 +1606,7 @@ type CreateClient struct {
 
 func (x *CreateClient) Reset() {
 	*x = CreateClient{}
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1618,7 @@ func (x *CreateClient) String() string {
 func (*CreateClient) ProtoMessage() {}
 
 func (x *CreateClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[7]
+	mi := &file_command_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1631,7 @@ func (x *CreateClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateClient.ProtoReflect.Descriptor instead.
 func (*CreateClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{7}
+	return file_command_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CreateClient) GetClient() *Client {
@@ -1027,7 +1651,7 @@ type SetBranch struct {
 
 func (x *SetBranch) Reset() {
 	*x = SetBranch{}
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1039,7 +1663,7 @@ func (x *SetBranch) String() string {
 func (*SetBranch) ProtoMessage() {}
 
 func (x *SetBranch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[8]
+	mi := &file_command_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1052,7 +1676,7 @@ func (x *SetBranch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBranch.ProtoReflect.Descriptor instead.
 func (*SetBranch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{8}
+	return file_command_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetBranch) GetClient() string {
@@ -1078,7 +1702,7 @@ type RevokeClient struct {
 
 func (x *RevokeClient) Reset() {
 	*x = RevokeClient{}
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1714,7 @@ func (x *RevokeClient) String() string {
 func (*RevokeClient) ProtoMessage() {}
 
 func (x *RevokeClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[9]
+	mi := &file_command_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1727,7 @@ func (x *RevokeClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeClient.ProtoReflect.Descriptor instead.
 func (*RevokeClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{9}
+	return file_command_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *RevokeClient) GetClient() string {
@@ -1125,7 +1749,7 @@ type RotateClientKey struct {
 
 func (x *RotateClientKey) Reset() {
 	*x = RotateClientKey{}
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1137,7 +1761,7 @@ func (x *RotateClientKey) String() string {
 func (*RotateClientKey) ProtoMessage() {}
 
 func (x *RotateClientKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[10]
+	mi := &file_command_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1150,7 +1774,7 @@ func (x *RotateClientKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateClientKey.ProtoReflect.Descriptor instead.
 func (*RotateClientKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{10}
+	return file_command_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RotateClientKey) GetClient() string {
@@ -1185,7 +1809,7 @@ type OldKey struct {
 
 func (x *OldKey) Reset() {
 	*x = OldKey{}
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1821,7 @@ func (x *OldKey) String() string {
 func (*OldKey) ProtoMessage() {}
 
 func (x *OldKey) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[11]
+	mi := &file_command_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1834,7 @@ func (x *OldKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OldKey.ProtoReflect.Descriptor instead.
 func (*OldKey) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{11}
+	return file_command_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OldKey) GetKey() []byte {
@@ -1237,7 +1861,7 @@ type CreateSession struct {
 
 func (x *CreateSession) Reset() {
 	*x = CreateSession{}
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1873,7 @@ func (x *CreateSession) String() string {
 func (*CreateSession) ProtoMessage() {}
 
 func (x *CreateSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[12]
+	mi := &file_command_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1886,7 @@ func (x *CreateSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSession.ProtoReflect.Descriptor instead.
 func (*CreateSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{12}
+	return file_command_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateSession) GetSession() *Session {
@@ -1290,7 +1914,7 @@ type AddEvidence struct {
 
 func (x *AddEvidence) Reset() {
 	*x = AddEvidence{}
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1302,7 +1926,7 @@ func (x *AddEvidence) String() string {
 func (*AddEvidence) ProtoMessage() {}
 
 func (x *AddEvidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[13]
+	mi := &file_command_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1315,7 +1939,7 @@ func (x *AddEvidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddEvidence.ProtoReflect.Descriptor instead.
 func (*AddEvidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{13}
+	return file_command_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *AddEvidence) GetSession() string {
@@ -1350,7 +1974,7 @@ type AdvanceChallenge struct {
 
 func (x *AdvanceChallenge) Reset() {
 	*x = AdvanceChallenge{}
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1362,7 +1986,7 @@ func (x *AdvanceChallenge) String() string {
 func (*AdvanceChallenge) ProtoMessage() {}
 
 func (x *AdvanceChallenge) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[14]
+	mi := &file_command_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1375,7 +1999,7 @@ func (x *AdvanceChallenge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceChallenge.ProtoReflect.Descriptor instead.
 func (*AdvanceChallenge) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{14}
+	return file_command_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AdvanceChallenge) GetSession() string {
@@ -1413,7 +2037,7 @@ type Challenge struct {
 
 func (x *Challenge) Reset() {
 	*x = Challenge{}
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1425,7 +2049,7 @@ func (x *Challenge) String() string {
 func (*Challenge) ProtoMessage() {}
 
 func (x *Challenge) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[15]
+	mi := &file_command_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1438,7 +2062,7 @@ func (x *Challenge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Challenge.ProtoReflect.Descriptor instead.
 func (*Challenge) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{15}
+	return file_command_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Challenge) GetRevision() uint32 {
@@ -1492,7 +2116,7 @@ type Attend struct {
 
 func (x *Attend) Reset() {
 	*x = Attend{}
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +2128,7 @@ func (x *Attend) String() string {
 func (*Attend) ProtoMessage() {}
 
 func (x *Attend) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[16]
+	mi := &file_command_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +2141,7 @@ func (x *Attend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attend.ProtoReflect.Descriptor instead.
 func (*Attend) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{16}
+	return file_command_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Attend) GetSession() string {
@@ -1538,7 +2162,7 @@ type Submit struct {
 
 func (x *Submit) Reset() {
 	*x = Submit{}
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +2174,7 @@ func (x *Submit) String() string {
 func (*Submit) ProtoMessage() {}
 
 func (x *Submit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[17]
+	mi := &file_command_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +2187,7 @@ func (x *Submit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Submit.ProtoReflect.Descriptor instead.
 func (*Submit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{17}
+	return file_command_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Submit) GetSession() string {
@@ -1596,7 +2220,7 @@ type CancelSession struct {
 
 func (x *CancelSession) Reset() {
 	*x = CancelSession{}
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1608,7 +2232,7 @@ func (x *CancelSession) String() string {
 func (*CancelSession) ProtoMessage() {}
 
 func (x *CancelSession) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[18]
+	mi := &file_command_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1621,7 +2245,7 @@ func (x *CancelSession) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelSession.ProtoReflect.Descriptor instead.
 func (*CancelSession) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{18}
+	return file_command_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CancelSession) GetSession() string {
@@ -1640,7 +2264,7 @@ type UnlockSubject struct {
 
 func (x *UnlockSubject) Reset() {
 	*x = UnlockSubject{}
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +2276,7 @@ func (x *UnlockSubject) String() string {
 func (*UnlockSubject) ProtoMessage() {}
 
 func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[19]
+	mi := &file_command_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +2289,7 @@ func (x *UnlockSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlockSubject.ProtoReflect.Descriptor instead.
 func (*UnlockSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{19}
+	return file_command_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *UnlockSubject) GetSubject() string {
@@ -1687,7 +2311,7 @@ type Retry struct {
 
 func (x *Retry) Reset() {
 	*x = Retry{}
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +2323,7 @@ func (x *Retry) String() string {
 func (*Retry) ProtoMessage() {}
 
 func (x *Retry) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[20]
+	mi := &file_command_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +2336,7 @@ func (x *Retry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retry.ProtoReflect.Descriptor instead.
 func (*Retry) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{20}
+	return file_command_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Retry) GetSession() string {
@@ -1756,7 +2380,7 @@ type Observation struct {
 
 func (x *Observation) Reset() {
 	*x = Observation{}
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +2392,7 @@ func (x *Observation) String() string {
 func (*Observation) ProtoMessage() {}
 
 func (x *Observation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[21]
+	mi := &file_command_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +2405,7 @@ func (x *Observation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observation.ProtoReflect.Descriptor instead.
 func (*Observation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{21}
+	return file_command_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Observation) GetComputeMs() uint64 {
@@ -1843,7 +2467,7 @@ type Complete struct {
 
 func (x *Complete) Reset() {
 	*x = Complete{}
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +2479,7 @@ func (x *Complete) String() string {
 func (*Complete) ProtoMessage() {}
 
 func (x *Complete) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[22]
+	mi := &file_command_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +2492,7 @@ func (x *Complete) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Complete.ProtoReflect.Descriptor instead.
 func (*Complete) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{22}
+	return file_command_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Complete) GetSession() string {
@@ -2042,7 +2666,7 @@ type Screened struct {
 
 func (x *Screened) Reset() {
 	*x = Screened{}
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2054,7 +2678,7 @@ func (x *Screened) String() string {
 func (*Screened) ProtoMessage() {}
 
 func (x *Screened) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[23]
+	mi := &file_command_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2067,7 +2691,7 @@ func (x *Screened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Screened.ProtoReflect.Descriptor instead.
 func (*Screened) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{23}
+	return file_command_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Screened) GetVersions() []string {
@@ -2092,7 +2716,7 @@ type Return struct {
 
 func (x *Return) Reset() {
 	*x = Return{}
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2104,7 +2728,7 @@ func (x *Return) String() string {
 func (*Return) ProtoMessage() {}
 
 func (x *Return) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[24]
+	mi := &file_command_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2117,7 +2741,7 @@ func (x *Return) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Return.ProtoReflect.Descriptor instead.
 func (*Return) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{24}
+	return file_command_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Return) GetSession() string {
@@ -2180,7 +2804,7 @@ type Fail struct {
 
 func (x *Fail) Reset() {
 	*x = Fail{}
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2192,7 +2816,7 @@ func (x *Fail) String() string {
 func (*Fail) ProtoMessage() {}
 
 func (x *Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[25]
+	mi := &file_command_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2205,7 +2829,7 @@ func (x *Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fail.ProtoReflect.Descriptor instead.
 func (*Fail) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{25}
+	return file_command_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Fail) GetSession() string {
@@ -2240,7 +2864,7 @@ type ClaimCase struct {
 
 func (x *ClaimCase) Reset() {
 	*x = ClaimCase{}
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2252,7 +2876,7 @@ func (x *ClaimCase) String() string {
 func (*ClaimCase) ProtoMessage() {}
 
 func (x *ClaimCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[26]
+	mi := &file_command_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2265,7 +2889,7 @@ func (x *ClaimCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimCase.ProtoReflect.Descriptor instead.
 func (*ClaimCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{26}
+	return file_command_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ClaimCase) GetSession() string {
@@ -2291,7 +2915,7 @@ type ReleaseCase struct {
 
 func (x *ReleaseCase) Reset() {
 	*x = ReleaseCase{}
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2927,7 @@ func (x *ReleaseCase) String() string {
 func (*ReleaseCase) ProtoMessage() {}
 
 func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[27]
+	mi := &file_command_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2940,7 @@ func (x *ReleaseCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReleaseCase.ProtoReflect.Descriptor instead.
 func (*ReleaseCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{27}
+	return file_command_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReleaseCase) GetSession() string {
@@ -2344,7 +2968,7 @@ type DecideCase struct {
 
 func (x *DecideCase) Reset() {
 	*x = DecideCase{}
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2980,7 @@ func (x *DecideCase) String() string {
 func (*DecideCase) ProtoMessage() {}
 
 func (x *DecideCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[28]
+	mi := &file_command_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2993,7 @@ func (x *DecideCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCase.ProtoReflect.Descriptor instead.
 func (*DecideCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{28}
+	return file_command_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DecideCase) GetSession() string {
@@ -2459,7 +3083,7 @@ type EnterIdentity struct {
 
 func (x *EnterIdentity) Reset() {
 	*x = EnterIdentity{}
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2471,7 +3095,7 @@ func (x *EnterIdentity) String() string {
 func (*EnterIdentity) ProtoMessage() {}
 
 func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[29]
+	mi := &file_command_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2484,7 +3108,7 @@ func (x *EnterIdentity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnterIdentity.ProtoReflect.Descriptor instead.
 func (*EnterIdentity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{29}
+	return file_command_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *EnterIdentity) GetSession() string {
@@ -2547,7 +3171,7 @@ type AssignCase struct {
 
 func (x *AssignCase) Reset() {
 	*x = AssignCase{}
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2559,7 +3183,7 @@ func (x *AssignCase) String() string {
 func (*AssignCase) ProtoMessage() {}
 
 func (x *AssignCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[30]
+	mi := &file_command_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2572,7 +3196,7 @@ func (x *AssignCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AssignCase.ProtoReflect.Descriptor instead.
 func (*AssignCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{30}
+	return file_command_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AssignCase) GetSession() string {
@@ -2606,7 +3230,7 @@ type NoteCase struct {
 
 func (x *NoteCase) Reset() {
 	*x = NoteCase{}
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2618,7 +3242,7 @@ func (x *NoteCase) String() string {
 func (*NoteCase) ProtoMessage() {}
 
 func (x *NoteCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[31]
+	mi := &file_command_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2631,7 +3255,7 @@ func (x *NoteCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteCase.ProtoReflect.Descriptor instead.
 func (*NoteCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{31}
+	return file_command_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *NoteCase) GetSession() string {
@@ -2658,7 +3282,7 @@ type EscalateCase struct {
 
 func (x *EscalateCase) Reset() {
 	*x = EscalateCase{}
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2670,7 +3294,7 @@ func (x *EscalateCase) String() string {
 func (*EscalateCase) ProtoMessage() {}
 
 func (x *EscalateCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[32]
+	mi := &file_command_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2683,7 +3307,7 @@ func (x *EscalateCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EscalateCase.ProtoReflect.Descriptor instead.
 func (*EscalateCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{32}
+	return file_command_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EscalateCase) GetSession() string {
@@ -2710,7 +3334,7 @@ type ReopenCase struct {
 
 func (x *ReopenCase) Reset() {
 	*x = ReopenCase{}
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2722,7 +3346,7 @@ func (x *ReopenCase) String() string {
 func (*ReopenCase) ProtoMessage() {}
 
 func (x *ReopenCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[33]
+	mi := &file_command_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2735,7 +3359,7 @@ func (x *ReopenCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReopenCase.ProtoReflect.Descriptor instead.
 func (*ReopenCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{33}
+	return file_command_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReopenCase) GetSession() string {
@@ -2764,7 +3388,7 @@ type RetakeCase struct {
 
 func (x *RetakeCase) Reset() {
 	*x = RetakeCase{}
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +3400,7 @@ func (x *RetakeCase) String() string {
 func (*RetakeCase) ProtoMessage() {}
 
 func (x *RetakeCase) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[34]
+	mi := &file_command_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2789,7 +3413,7 @@ func (x *RetakeCase) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetakeCase.ProtoReflect.Descriptor instead.
 func (*RetakeCase) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{34}
+	return file_command_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RetakeCase) GetSession() string {
@@ -2829,7 +3453,7 @@ type Tick struct {
 
 func (x *Tick) Reset() {
 	*x = Tick{}
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2841,7 +3465,7 @@ func (x *Tick) String() string {
 func (*Tick) ProtoMessage() {}
 
 func (x *Tick) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[35]
+	mi := &file_command_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2854,7 +3478,7 @@ func (x *Tick) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tick.ProtoReflect.Descriptor instead.
 func (*Tick) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{35}
+	return file_command_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *Tick) GetProbe() *Probe {
@@ -2874,7 +3498,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +3510,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[36]
+	mi := &file_command_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +3523,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{36}
+	return file_command_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Probe) GetChangesNs() []int64 {
@@ -2921,7 +3545,7 @@ type Probed struct {
 
 func (x *Probed) Reset() {
 	*x = Probed{}
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2933,7 +3557,7 @@ func (x *Probed) String() string {
 func (*Probed) ProtoMessage() {}
 
 func (x *Probed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[37]
+	mi := &file_command_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3570,7 @@ func (x *Probed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probed.ProtoReflect.Descriptor instead.
 func (*Probed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{37}
+	return file_command_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Probed) GetFromNs() int64 {
@@ -2980,7 +3604,7 @@ type EraseSubject struct {
 
 func (x *EraseSubject) Reset() {
 	*x = EraseSubject{}
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2992,7 +3616,7 @@ func (x *EraseSubject) String() string {
 func (*EraseSubject) ProtoMessage() {}
 
 func (x *EraseSubject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[38]
+	mi := &file_command_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3005,7 +3629,7 @@ func (x *EraseSubject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseSubject.ProtoReflect.Descriptor instead.
 func (*EraseSubject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{38}
+	return file_command_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *EraseSubject) GetSubject() string {
@@ -3031,7 +3655,7 @@ type Finalise struct {
 
 func (x *Finalise) Reset() {
 	*x = Finalise{}
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3043,7 +3667,7 @@ func (x *Finalise) String() string {
 func (*Finalise) ProtoMessage() {}
 
 func (x *Finalise) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[39]
+	mi := &file_command_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3056,7 +3680,7 @@ func (x *Finalise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Finalise.ProtoReflect.Descriptor instead.
 func (*Finalise) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{39}
+	return file_command_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Finalise) GetVersion() uint32 {
@@ -3075,7 +3699,7 @@ type RenewCode struct {
 
 func (x *RenewCode) Reset() {
 	*x = RenewCode{}
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3087,7 +3711,7 @@ func (x *RenewCode) String() string {
 func (*RenewCode) ProtoMessage() {}
 
 func (x *RenewCode) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[40]
+	mi := &file_command_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3100,7 +3724,7 @@ func (x *RenewCode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewCode.ProtoReflect.Descriptor instead.
 func (*RenewCode) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{40}
+	return file_command_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RenewCode) GetSetupCode() []byte {
@@ -3121,7 +3745,7 @@ type Block struct {
 
 func (x *Block) Reset() {
 	*x = Block{}
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3133,7 +3757,7 @@ func (x *Block) String() string {
 func (*Block) ProtoMessage() {}
 
 func (x *Block) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[41]
+	mi := &file_command_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3146,7 +3770,7 @@ func (x *Block) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Block.ProtoReflect.Descriptor instead.
 func (*Block) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{41}
+	return file_command_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Block) GetBlocked() *Blocked {
@@ -3179,7 +3803,7 @@ type Unblock struct {
 
 func (x *Unblock) Reset() {
 	*x = Unblock{}
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3191,7 +3815,7 @@ func (x *Unblock) String() string {
 func (*Unblock) ProtoMessage() {}
 
 func (x *Unblock) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[42]
+	mi := &file_command_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3204,7 +3828,7 @@ func (x *Unblock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unblock.ProtoReflect.Descriptor instead.
 func (*Unblock) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{42}
+	return file_command_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Unblock) GetBlocked() string {
@@ -3224,7 +3848,7 @@ type SealSegment struct {
 
 func (x *SealSegment) Reset() {
 	*x = SealSegment{}
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3236,7 +3860,7 @@ func (x *SealSegment) String() string {
 func (*SealSegment) ProtoMessage() {}
 
 func (x *SealSegment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[43]
+	mi := &file_command_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3249,7 +3873,7 @@ func (x *SealSegment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealSegment.ProtoReflect.Descriptor instead.
 func (*SealSegment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{43}
+	return file_command_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SealSegment) GetLog() string {
@@ -3275,7 +3899,7 @@ type Cosign struct {
 
 func (x *Cosign) Reset() {
 	*x = Cosign{}
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3911,7 @@ func (x *Cosign) String() string {
 func (*Cosign) ProtoMessage() {}
 
 func (x *Cosign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[44]
+	mi := &file_command_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3924,7 @@ func (x *Cosign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosign.ProtoReflect.Descriptor instead.
 func (*Cosign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{44}
+	return file_command_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Cosign) GetCosignature() *Cosignature {
@@ -3319,7 +3943,7 @@ type SetAuthority struct {
 
 func (x *SetAuthority) Reset() {
 	*x = SetAuthority{}
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3331,7 +3955,7 @@ func (x *SetAuthority) String() string {
 func (*SetAuthority) ProtoMessage() {}
 
 func (x *SetAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[45]
+	mi := &file_command_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3344,7 +3968,7 @@ func (x *SetAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAuthority.ProtoReflect.Descriptor instead.
 func (*SetAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{45}
+	return file_command_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SetAuthority) GetAuthority() *Authority {
@@ -3368,7 +3992,7 @@ type StartEpoch struct {
 
 func (x *StartEpoch) Reset() {
 	*x = StartEpoch{}
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +4004,7 @@ func (x *StartEpoch) String() string {
 func (*StartEpoch) ProtoMessage() {}
 
 func (x *StartEpoch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[46]
+	mi := &file_command_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +4017,7 @@ func (x *StartEpoch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartEpoch.ProtoReflect.Descriptor instead.
 func (*StartEpoch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{46}
+	return file_command_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *StartEpoch) GetEpoch() uint64 {
@@ -3429,7 +4053,7 @@ type Signed struct {
 
 func (x *Signed) Reset() {
 	*x = Signed{}
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3441,7 +4065,7 @@ func (x *Signed) String() string {
 func (*Signed) ProtoMessage() {}
 
 func (x *Signed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[47]
+	mi := &file_command_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3454,7 +4078,7 @@ func (x *Signed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signed.ProtoReflect.Descriptor instead.
 func (*Signed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{47}
+	return file_command_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Signed) GetLog() string {
@@ -3494,7 +4118,7 @@ type ChangeAuthority struct {
 
 func (x *ChangeAuthority) Reset() {
 	*x = ChangeAuthority{}
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3506,7 +4130,7 @@ func (x *ChangeAuthority) String() string {
 func (*ChangeAuthority) ProtoMessage() {}
 
 func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[48]
+	mi := &file_command_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3519,7 +4143,7 @@ func (x *ChangeAuthority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeAuthority.ProtoReflect.Descriptor instead.
 func (*ChangeAuthority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{48}
+	return file_command_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ChangeAuthority) GetBefore() []byte {
@@ -3567,7 +4191,7 @@ type SetRing struct {
 
 func (x *SetRing) Reset() {
 	*x = SetRing{}
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3579,7 +4203,7 @@ func (x *SetRing) String() string {
 func (*SetRing) ProtoMessage() {}
 
 func (x *SetRing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[49]
+	mi := &file_command_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3592,7 +4216,7 @@ func (x *SetRing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRing.ProtoReflect.Descriptor instead.
 func (*SetRing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{49}
+	return file_command_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SetRing) GetRing() *Ring {
@@ -3618,7 +4242,7 @@ type Invite struct {
 
 func (x *Invite) Reset() {
 	*x = Invite{}
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3630,7 +4254,7 @@ func (x *Invite) String() string {
 func (*Invite) ProtoMessage() {}
 
 func (x *Invite) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[50]
+	mi := &file_command_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +4267,7 @@ func (x *Invite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invite.ProtoReflect.Descriptor instead.
 func (*Invite) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{50}
+	return file_command_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Invite) GetInvitation() *Invitation {
@@ -3663,7 +4287,7 @@ type Join struct {
 
 func (x *Join) Reset() {
 	*x = Join{}
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3675,7 +4299,7 @@ func (x *Join) String() string {
 func (*Join) ProtoMessage() {}
 
 func (x *Join) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[51]
+	mi := &file_command_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3688,7 +4312,7 @@ func (x *Join) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Join.ProtoReflect.Descriptor instead.
 func (*Join) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{51}
+	return file_command_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *Join) GetInvitation() string {
@@ -3723,7 +4347,7 @@ type ChangeMember struct {
 
 func (x *ChangeMember) Reset() {
 	*x = ChangeMember{}
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3735,7 +4359,7 @@ func (x *ChangeMember) String() string {
 func (*ChangeMember) ProtoMessage() {}
 
 func (x *ChangeMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[52]
+	mi := &file_command_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3748,7 +4372,7 @@ func (x *ChangeMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeMember.ProtoReflect.Descriptor instead.
 func (*ChangeMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{52}
+	return file_command_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ChangeMember) GetNode() string {
@@ -3823,7 +4447,7 @@ type RemoveMember struct {
 
 func (x *RemoveMember) Reset() {
 	*x = RemoveMember{}
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3835,7 +4459,7 @@ func (x *RemoveMember) String() string {
 func (*RemoveMember) ProtoMessage() {}
 
 func (x *RemoveMember) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[53]
+	mi := &file_command_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3848,7 +4472,7 @@ func (x *RemoveMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMember.ProtoReflect.Descriptor instead.
 func (*RemoveMember) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{53}
+	return file_command_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RemoveMember) GetNode() string {
@@ -3869,7 +4493,7 @@ type Reassign struct {
 
 func (x *Reassign) Reset() {
 	*x = Reassign{}
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3881,7 +4505,7 @@ func (x *Reassign) String() string {
 func (*Reassign) ProtoMessage() {}
 
 func (x *Reassign) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[54]
+	mi := &file_command_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3894,7 +4518,7 @@ func (x *Reassign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reassign.ProtoReflect.Descriptor instead.
 func (*Reassign) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{54}
+	return file_command_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Reassign) GetSession() string {
@@ -3927,7 +4551,7 @@ type AddWebhook struct {
 
 func (x *AddWebhook) Reset() {
 	*x = AddWebhook{}
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4563,7 @@ func (x *AddWebhook) String() string {
 func (*AddWebhook) ProtoMessage() {}
 
 func (x *AddWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[55]
+	mi := &file_command_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4576,7 @@ func (x *AddWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddWebhook.ProtoReflect.Descriptor instead.
 func (*AddWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{55}
+	return file_command_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AddWebhook) GetWebhook() *Webhook {
@@ -3977,7 +4601,7 @@ type ChangeWebhook struct {
 
 func (x *ChangeWebhook) Reset() {
 	*x = ChangeWebhook{}
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3989,7 +4613,7 @@ func (x *ChangeWebhook) String() string {
 func (*ChangeWebhook) ProtoMessage() {}
 
 func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[56]
+	mi := &file_command_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4002,7 +4626,7 @@ func (x *ChangeWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeWebhook.ProtoReflect.Descriptor instead.
 func (*ChangeWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{56}
+	return file_command_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ChangeWebhook) GetWebhook() string {
@@ -4049,7 +4673,7 @@ type RemoveWebhook struct {
 
 func (x *RemoveWebhook) Reset() {
 	*x = RemoveWebhook{}
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4061,7 +4685,7 @@ func (x *RemoveWebhook) String() string {
 func (*RemoveWebhook) ProtoMessage() {}
 
 func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[57]
+	mi := &file_command_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4074,7 +4698,7 @@ func (x *RemoveWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveWebhook.ProtoReflect.Descriptor instead.
 func (*RemoveWebhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{57}
+	return file_command_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RemoveWebhook) GetWebhook() string {
@@ -4093,7 +4717,7 @@ type SettleNotices struct {
 
 func (x *SettleNotices) Reset() {
 	*x = SettleNotices{}
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4105,7 +4729,7 @@ func (x *SettleNotices) String() string {
 func (*SettleNotices) ProtoMessage() {}
 
 func (x *SettleNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[58]
+	mi := &file_command_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4118,7 +4742,7 @@ func (x *SettleNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleNotices.ProtoReflect.Descriptor instead.
 func (*SettleNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{58}
+	return file_command_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SettleNotices) GetSettled() []*Settled {
@@ -4142,7 +4766,7 @@ type Settled struct {
 
 func (x *Settled) Reset() {
 	*x = Settled{}
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4154,7 +4778,7 @@ func (x *Settled) String() string {
 func (*Settled) ProtoMessage() {}
 
 func (x *Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[59]
+	mi := &file_command_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4167,7 +4791,7 @@ func (x *Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settled.ProtoReflect.Descriptor instead.
 func (*Settled) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{59}
+	return file_command_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Settled) GetTenant() string {
@@ -4215,7 +4839,7 @@ type ResendNotices struct {
 
 func (x *ResendNotices) Reset() {
 	*x = ResendNotices{}
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4227,7 +4851,7 @@ func (x *ResendNotices) String() string {
 func (*ResendNotices) ProtoMessage() {}
 
 func (x *ResendNotices) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[60]
+	mi := &file_command_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4240,7 +4864,7 @@ func (x *ResendNotices) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResendNotices.ProtoReflect.Descriptor instead.
 func (*ResendNotices) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{60}
+	return file_command_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ResendNotices) GetWebhook() string {
@@ -4273,7 +4897,7 @@ type SaveUser struct {
 
 func (x *SaveUser) Reset() {
 	*x = SaveUser{}
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4285,7 +4909,7 @@ func (x *SaveUser) String() string {
 func (*SaveUser) ProtoMessage() {}
 
 func (x *SaveUser) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[61]
+	mi := &file_command_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4298,7 +4922,7 @@ func (x *SaveUser) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveUser.ProtoReflect.Descriptor instead.
 func (*SaveUser) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{61}
+	return file_command_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SaveUser) GetUser() *User {
@@ -4360,7 +4984,7 @@ type EndLogins struct {
 
 func (x *EndLogins) Reset() {
 	*x = EndLogins{}
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4372,7 +4996,7 @@ func (x *EndLogins) String() string {
 func (*EndLogins) ProtoMessage() {}
 
 func (x *EndLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[62]
+	mi := &file_command_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4385,7 +5009,7 @@ func (x *EndLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndLogins.ProtoReflect.Descriptor instead.
 func (*EndLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{62}
+	return file_command_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *EndLogins) GetUser() string {
@@ -4411,7 +5035,7 @@ type NoteLogins struct {
 
 func (x *NoteLogins) Reset() {
 	*x = NoteLogins{}
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4423,7 +5047,7 @@ func (x *NoteLogins) String() string {
 func (*NoteLogins) ProtoMessage() {}
 
 func (x *NoteLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[63]
+	mi := &file_command_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4436,7 +5060,7 @@ func (x *NoteLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogins.ProtoReflect.Descriptor instead.
 func (*NoteLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{63}
+	return file_command_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *NoteLogins) GetSeen() []*Seen {
@@ -4459,7 +5083,7 @@ type Seen struct {
 
 func (x *Seen) Reset() {
 	*x = Seen{}
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4471,7 +5095,7 @@ func (x *Seen) String() string {
 func (*Seen) ProtoMessage() {}
 
 func (x *Seen) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[64]
+	mi := &file_command_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4484,7 +5108,7 @@ func (x *Seen) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Seen.ProtoReflect.Descriptor instead.
 func (*Seen) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{64}
+	return file_command_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *Seen) GetTenant() string {
@@ -4525,7 +5149,7 @@ type SlowSignin struct {
 
 func (x *SlowSignin) Reset() {
 	*x = SlowSignin{}
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4537,7 +5161,7 @@ func (x *SlowSignin) String() string {
 func (*SlowSignin) ProtoMessage() {}
 
 func (x *SlowSignin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[65]
+	mi := &file_command_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4550,7 +5174,7 @@ func (x *SlowSignin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SlowSignin.ProtoReflect.Descriptor instead.
 func (*SlowSignin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{65}
+	return file_command_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SlowSignin) GetName() []byte {
@@ -4576,7 +5200,7 @@ type SetProvider struct {
 
 func (x *SetProvider) Reset() {
 	*x = SetProvider{}
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4588,7 +5212,7 @@ func (x *SetProvider) String() string {
 func (*SetProvider) ProtoMessage() {}
 
 func (x *SetProvider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[66]
+	mi := &file_command_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4601,7 +5225,7 @@ func (x *SetProvider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetProvider.ProtoReflect.Descriptor instead.
 func (*SetProvider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{66}
+	return file_command_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SetProvider) GetProvider() *Provider {
@@ -4626,7 +5250,7 @@ type ChangePolicy struct {
 
 func (x *ChangePolicy) Reset() {
 	*x = ChangePolicy{}
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +5262,7 @@ func (x *ChangePolicy) String() string {
 func (*ChangePolicy) ProtoMessage() {}
 
 func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[67]
+	mi := &file_command_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +5275,7 @@ func (x *ChangePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangePolicy.ProtoReflect.Descriptor instead.
 func (*ChangePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{67}
+	return file_command_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *ChangePolicy) GetKind() string {
@@ -4700,7 +5324,7 @@ type SettlePolicy struct {
 
 func (x *SettlePolicy) Reset() {
 	*x = SettlePolicy{}
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4712,7 +5336,7 @@ func (x *SettlePolicy) String() string {
 func (*SettlePolicy) ProtoMessage() {}
 
 func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[68]
+	mi := &file_command_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4725,7 +5349,7 @@ func (x *SettlePolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettlePolicy.ProtoReflect.Descriptor instead.
 func (*SettlePolicy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{68}
+	return file_command_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SettlePolicy) GetKind() string {
@@ -4758,7 +5382,7 @@ type SetQuota struct {
 
 func (x *SetQuota) Reset() {
 	*x = SetQuota{}
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4770,7 +5394,7 @@ func (x *SetQuota) String() string {
 func (*SetQuota) ProtoMessage() {}
 
 func (x *SetQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[69]
+	mi := &file_command_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4783,7 +5407,7 @@ func (x *SetQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetQuota.ProtoReflect.Descriptor instead.
 func (*SetQuota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{69}
+	return file_command_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *SetQuota) GetQuota() *Quota {
@@ -4804,7 +5428,7 @@ type ProposeTrust struct {
 
 func (x *ProposeTrust) Reset() {
 	*x = ProposeTrust{}
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4816,7 +5440,7 @@ func (x *ProposeTrust) String() string {
 func (*ProposeTrust) ProtoMessage() {}
 
 func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[70]
+	mi := &file_command_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4829,7 +5453,7 @@ func (x *ProposeTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProposeTrust.ProtoReflect.Descriptor instead.
 func (*ProposeTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{70}
+	return file_command_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *ProposeTrust) GetVersion() *TrustVersion {
@@ -4863,7 +5487,7 @@ type SettleTrust struct {
 
 func (x *SettleTrust) Reset() {
 	*x = SettleTrust{}
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4875,7 +5499,7 @@ func (x *SettleTrust) String() string {
 func (*SettleTrust) ProtoMessage() {}
 
 func (x *SettleTrust) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[71]
+	mi := &file_command_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4888,7 +5512,7 @@ func (x *SettleTrust) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTrust.ProtoReflect.Descriptor instead.
 func (*SettleTrust) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{71}
+	return file_command_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *SettleTrust) GetVersion() string {
@@ -4923,7 +5547,7 @@ type TrustVersion struct {
 
 func (x *TrustVersion) Reset() {
 	*x = TrustVersion{}
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4935,7 +5559,7 @@ func (x *TrustVersion) String() string {
 func (*TrustVersion) ProtoMessage() {}
 
 func (x *TrustVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[72]
+	mi := &file_command_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4948,7 +5572,7 @@ func (x *TrustVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrustVersion.ProtoReflect.Descriptor instead.
 func (*TrustVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{72}
+	return file_command_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TrustVersion) GetId() string {
@@ -5023,7 +5647,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5035,7 +5659,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[73]
+	mi := &file_command_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5048,7 +5672,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{73}
+	return file_command_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -5068,7 +5692,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5704,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[74]
+	mi := &file_command_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5717,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{74}
+	return file_command_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -5120,7 +5744,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5132,7 +5756,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[75]
+	mi := &file_command_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5145,7 +5769,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{75}
+	return file_command_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -5173,7 +5797,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5185,7 +5809,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[76]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5198,7 +5822,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{76}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -5241,7 +5865,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5253,7 +5877,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[77]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5266,7 +5890,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{77}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -5356,7 +5980,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5368,7 +5992,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[78]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5381,7 +6005,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{78}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -5455,7 +6079,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5467,7 +6091,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[79]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5480,7 +6104,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{79}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -5537,7 +6161,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5549,7 +6173,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[80]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5562,7 +6186,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{80}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *ImportList) GetList() string {
@@ -5603,7 +6227,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5615,7 +6239,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5628,7 +6252,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *ActivateList) GetList() string {
@@ -5657,7 +6281,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5669,7 +6293,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5682,7 +6306,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *UndoList) GetList() string {
@@ -5722,7 +6346,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5734,7 +6358,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5747,7 +6371,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *RemoveList) GetList() string {
@@ -5779,7 +6403,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5791,7 +6415,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5804,7 +6428,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -5910,7 +6534,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5922,7 +6546,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5935,7 +6559,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -5977,7 +6601,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5989,7 +6613,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6002,7 +6626,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *EntryRef) GetList() string {
@@ -6031,7 +6655,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6043,7 +6667,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6056,7 +6680,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -6107,7 +6731,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6119,7 +6743,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6132,7 +6756,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -6233,7 +6857,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6245,7 +6869,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6258,7 +6882,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -6359,7 +6983,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6371,7 +6995,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6384,7 +7008,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -6434,7 +7058,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6446,7 +7070,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6459,7 +7083,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *AlertCount) GetList() string {
@@ -6502,7 +7126,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6514,7 +7138,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6527,7 +7151,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -6577,7 +7201,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6589,7 +7213,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6602,7 +7226,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -6688,7 +7312,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6700,7 +7324,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6713,7 +7337,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -6756,7 +7380,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6768,7 +7392,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6781,7 +7405,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -6821,7 +7445,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6833,7 +7457,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6846,7 +7470,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -6865,7 +7489,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6877,7 +7501,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6890,7 +7514,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -6911,7 +7535,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6923,7 +7547,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6936,7 +7560,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -6970,7 +7594,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6982,7 +7606,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6995,7 +7619,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -7021,7 +7645,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7033,7 +7657,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7046,7 +7670,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -7066,7 +7690,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7078,7 +7702,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7091,7 +7715,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -7116,7 +7740,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7128,7 +7752,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7141,7 +7765,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 type Reseal struct {
@@ -7153,7 +7777,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7165,7 +7789,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7178,7 +7802,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -7201,7 +7825,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7213,7 +7837,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7226,7 +7850,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *Resealed) GetTable() string {
@@ -7275,7 +7899,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7287,7 +7911,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7300,7 +7924,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -7373,6 +7997,7 @@ type Tenant struct {
 	Key              []byte                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"` // wrapped
 	CreatedNs        int64                  `protobuf:"varint,4,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	Test             string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                                       // specimens, load; empty: of real customers
+	Imported         *TenantOrigin          `protobuf:"bytes,190,opt,name=imported,proto3" json:"imported,omitempty"`                                             // absent: it was created in this cluster
 	KeyNs            int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                                      // when it got its key; 0: created_ns
 	SameCreatorNs    int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"`            // time of the last four-eyes approval by two new credentials with one creator; set by the state
 	Connectors       []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                          // set by the state
@@ -7390,7 +8015,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7402,7 +8027,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7415,7 +8040,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *Tenant) GetId() string {
@@ -7451,6 +8076,13 @@ func (x *Tenant) GetTest() string {
 		return x.Test
 	}
 	return ""
+}
+
+func (x *Tenant) GetImported() *TenantOrigin {
+	if x != nil {
+		return x.Imported
+	}
+	return nil
 }
 
 func (x *Tenant) GetKeyNs() int64 {
@@ -7553,7 +8185,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7565,7 +8197,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7578,7 +8210,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *Client) GetId() string {
@@ -7690,7 +8322,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7702,7 +8334,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7715,7 +8347,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Issuer) GetId() string {
@@ -7756,7 +8388,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7768,7 +8400,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7781,7 +8413,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Subject) GetId() string {
@@ -7908,7 +8540,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7920,7 +8552,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7933,7 +8565,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -8004,7 +8636,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8016,7 +8648,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8029,7 +8661,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Shards) GetTenant() string {
@@ -8064,7 +8696,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8076,7 +8708,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8089,7 +8721,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Wiped) GetNode() string {
@@ -8117,7 +8749,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8129,7 +8761,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8142,7 +8774,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -8185,7 +8817,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8197,7 +8829,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8210,7 +8842,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Ticket) GetLink() string {
@@ -8287,7 +8919,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8299,7 +8931,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8312,7 +8944,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -8347,7 +8979,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8359,7 +8991,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8372,7 +9004,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -8409,7 +9041,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8421,7 +9053,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8434,7 +9066,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -8481,7 +9113,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8493,7 +9125,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8506,7 +9138,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -8567,7 +9199,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8579,7 +9211,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8592,7 +9224,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Session) GetId() string {
@@ -8917,7 +9549,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8929,7 +9561,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8942,7 +9574,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Evidence) GetId() string {
@@ -9048,7 +9680,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9060,7 +9692,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9073,7 +9705,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Result) GetSession() string {
@@ -9120,7 +9752,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9132,7 +9764,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9145,7 +9777,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Template) GetSession() string {
@@ -9217,7 +9849,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9229,7 +9861,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9242,7 +9874,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -9283,7 +9915,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9295,7 +9927,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9308,7 +9940,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -9346,7 +9978,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9358,7 +9990,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9371,7 +10003,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -9450,7 +10082,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9462,7 +10094,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9475,7 +10107,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -9519,7 +10151,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9531,7 +10163,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9544,7 +10176,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -9593,7 +10225,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9605,7 +10237,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9618,7 +10250,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Embedding) GetModel() string {
@@ -9651,7 +10283,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9663,7 +10295,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9676,7 +10308,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ModelPack) GetName() string {
@@ -9739,7 +10371,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9751,7 +10383,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9764,7 +10396,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -9799,7 +10431,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9811,7 +10443,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9824,7 +10456,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -9898,7 +10530,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9910,7 +10542,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9923,7 +10555,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -9981,7 +10613,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9993,7 +10625,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10006,7 +10638,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -10057,7 +10689,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10069,7 +10701,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10082,7 +10714,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -10176,7 +10808,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10188,7 +10820,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10201,7 +10833,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -10249,7 +10881,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10261,7 +10893,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10274,7 +10906,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *TrialCount) GetName() string {
@@ -10306,7 +10938,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10318,7 +10950,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10331,7 +10963,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Trial) GetPair() string {
@@ -10391,7 +11023,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10403,7 +11035,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10416,7 +11048,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *Enrolment) GetList() string {
@@ -10477,7 +11109,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10489,7 +11121,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10502,7 +11134,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Blocked) GetId() string {
@@ -10568,7 +11200,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10580,7 +11212,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10593,7 +11225,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -10655,7 +11287,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10667,7 +11299,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10680,7 +11312,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -10737,7 +11369,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10749,7 +11381,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10762,7 +11394,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -10801,7 +11433,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10813,7 +11445,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10826,7 +11458,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -10876,7 +11508,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10888,7 +11520,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10901,7 +11533,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -10932,7 +11564,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10944,7 +11576,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10957,7 +11589,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Invitation) GetId() string {
@@ -11017,7 +11649,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11029,7 +11661,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11042,7 +11674,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Member) GetId() string {
@@ -11149,7 +11781,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11161,7 +11793,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11174,7 +11806,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Location) GetNode() string {
@@ -11226,7 +11858,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11238,7 +11870,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11251,7 +11883,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Webhook) GetId() string {
@@ -11340,7 +11972,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11352,7 +11984,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11365,7 +11997,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -11385,7 +12017,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11397,7 +12029,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11410,7 +12042,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -11453,7 +12085,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11465,7 +12097,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11478,7 +12110,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Notice) GetId() string {
@@ -11608,7 +12240,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11620,7 +12252,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11633,7 +12265,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -11692,7 +12324,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11704,7 +12336,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11717,7 +12349,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -11776,7 +12408,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11788,7 +12420,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11801,7 +12433,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Case) GetTenant() string {
@@ -11953,7 +12585,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11965,7 +12597,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11978,7 +12610,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Step) GetAction() string {
@@ -12083,7 +12715,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12095,7 +12727,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12108,7 +12740,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -12148,7 +12780,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12160,7 +12792,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12173,7 +12805,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *User) GetId() string {
@@ -12288,7 +12920,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12300,7 +12932,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12313,7 +12945,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Login) GetAuthn() string {
@@ -12372,7 +13004,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12384,7 +13016,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12397,7 +13029,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Provider) GetTenant() string {
@@ -12493,7 +13125,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12505,7 +13137,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12518,7 +13150,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -12537,7 +13169,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12549,7 +13181,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12562,7 +13194,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -12590,7 +13222,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12602,7 +13234,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12615,7 +13247,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -12692,7 +13324,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12704,7 +13336,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12717,7 +13349,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Group) GetName() string {
@@ -12747,7 +13379,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12759,7 +13391,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12772,7 +13404,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -12817,7 +13449,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12829,7 +13461,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12842,7 +13474,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -12894,7 +13526,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12906,7 +13538,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12919,7 +13551,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -12968,7 +13600,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12980,7 +13612,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12993,7 +13625,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -13021,7 +13653,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13033,7 +13665,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13046,7 +13678,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -13075,7 +13707,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13087,7 +13719,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13100,7 +13732,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -13137,7 +13769,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13149,7 +13781,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13162,7 +13794,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -13205,7 +13837,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13217,7 +13849,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13230,7 +13862,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -13270,7 +13902,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13282,7 +13914,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13295,7 +13927,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *Backup) GetTarget() string {
@@ -13359,7 +13991,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13371,7 +14003,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13384,7 +14016,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -13410,7 +14042,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13422,7 +14054,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13435,7 +14067,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -13457,7 +14089,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13469,7 +14101,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13482,7 +14114,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -13519,7 +14151,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13531,7 +14163,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13544,7 +14176,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -13584,7 +14216,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13596,7 +14228,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13609,7 +14241,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -13670,7 +14302,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13682,7 +14314,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13695,7 +14327,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -13714,7 +14346,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13726,7 +14358,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13739,7 +14371,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -13765,7 +14397,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13777,7 +14409,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13790,7 +14422,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Hold) GetTenant() string {
@@ -13853,7 +14485,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13865,7 +14497,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13878,7 +14510,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -13925,7 +14557,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13937,7 +14569,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13950,7 +14582,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Policy) GetTenant() string {
@@ -14057,7 +14689,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14069,7 +14701,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14082,7 +14714,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Connector) GetName() string {
@@ -14124,7 +14756,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14136,7 +14768,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14149,7 +14781,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -14178,7 +14810,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14190,7 +14822,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14203,7 +14835,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -14245,7 +14877,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14257,7 +14889,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14270,7 +14902,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -14351,7 +14983,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14363,7 +14995,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14376,7 +15008,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -14435,7 +15067,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14447,7 +15079,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14460,7 +15092,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -14512,7 +15144,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14524,7 +15156,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14537,7 +15169,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Quota) GetTenant() string {
@@ -14588,7 +15220,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14600,7 +15232,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14613,7 +15245,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -14664,7 +15296,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14676,7 +15308,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14689,7 +15321,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *List) GetTenant() string {
@@ -14780,7 +15412,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14792,7 +15424,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14805,7 +15437,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -14833,7 +15465,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14845,7 +15477,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14858,7 +15490,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -14892,7 +15524,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14904,7 +15536,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14917,7 +15549,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -14994,7 +15626,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15006,7 +15638,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15019,7 +15651,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Raised) GetSession() string {
@@ -15095,7 +15727,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15107,7 +15739,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15120,7 +15752,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -15162,7 +15794,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15174,7 +15806,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15187,7 +15819,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ListVersion) GetId() string {
@@ -15363,7 +15995,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15375,7 +16007,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15388,7 +16020,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ListFile) GetName() string {
@@ -15438,7 +16070,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15450,7 +16082,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15463,7 +16095,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -15633,7 +16265,60 @@ const file_command_proto_rawDesc = "" +
 	"\x05admin\x18\x03 \x01(\v2\x19.gatehouse.command.ClientR\x05admin\"r\n" +
 	"\fCreateTenant\x121\n" +
 	"\x06tenant\x18\x01 \x01(\v2\x19.gatehouse.command.TenantR\x06tenant\x12/\n" +
-	"\x05admin\x18\x02 \x01(\v2\x19.gatehouse.command.ClientR\x05admin\"A\n" +
+	"\x05admin\x18\x02 \x01(\v2\x19.gatehouse.command.ClientR\x05admin\"g\n" +
+	"\vBeginImport\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\x12\x12\n" +
+	"\x04file\x18\x04 \x01(\fR\x04file\"\xb2\x01\n" +
+	"\n" +
+	"ImportRows\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12\x12\n" +
+	"\x04from\x18\x03 \x01(\x04R\x04from\x12\x16\n" +
+	"\x06digest\x18\x04 \x01(\fR\x06digest\x122\n" +
+	"\x04rows\x18\x05 \x03(\v2\x1e.gatehouse.command.ImportedRowR\x04rows\x12\x12\n" +
+	"\x04part\x18\x06 \x01(\fR\x04part\"K\n" +
+	"\vImportedRow\x12\x14\n" +
+	"\x05table\x18\x01 \x01(\tR\x05table\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\"\x87\x01\n" +
+	"\fFinishImport\x121\n" +
+	"\x06tenant\x18\x01 \x01(\v2\x19.gatehouse.command.TenantR\x06tenant\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\x12\x12\n" +
+	"\x04rows\x18\x03 \x01(\x04R\x04rows\x12\x16\n" +
+	"\x06digest\x18\x04 \x01(\fR\x06digest\"A\n" +
+	"\rAbandonImport\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\"\xf0\x02\n" +
+	"\fTenantImport\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\x12\x12\n" +
+	"\x04file\x18\x04 \x01(\fR\x04file\x12(\n" +
+	"\x02by\x18\x05 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x19\n" +
+	"\bbegun_ns\x18\x06 \x01(\x03R\abegunNs\x12\x1f\n" +
+	"\vprogress_ns\x18\a \x01(\x03R\n" +
+	"progressNs\x12\x18\n" +
+	"\aattempt\x18\b \x01(\x04R\aattempt\x12\x12\n" +
+	"\x04rows\x18\t \x01(\x04R\x04rows\x12\x16\n" +
+	"\x06digest\x18\n" +
+	" \x01(\fR\x06digest\x12\x18\n" +
+	"\apartial\x18\v \x01(\fR\apartial\x12\x16\n" +
+	"\x06serial\x18\f \x01(\x04R\x06serial\x12\x14\n" +
+	"\x05table\x18\r \x01(\tR\x05table\x12\x12\n" +
+	"\x04from\x18\x0e \x01(\fR\x04from\"\x96\x01\n" +
+	"\fTenantOrigin\x122\n" +
+	"\x04logs\x18\x01 \x03(\v2\x1e.gatehouse.command.ImportedLogR\x04logs\x12\x18\n" +
+	"\acluster\x18\x02 \x01(\tR\acluster\x12\x13\n" +
+	"\x05at_ns\x18\x03 \x01(\x03R\x04atNs\x12#\n" +
+	"\rserial_offset\x18\x04 \x01(\x04R\fserialOffset\"Y\n" +
+	"\vImportedLog\x12\x16\n" +
+	"\x06origin\x18\x01 \x01(\tR\x06origin\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\x02 \x01(\tR\n" +
+	"checkpoint\x12\x12\n" +
+	"\x04keys\x18\x03 \x03(\tR\x04keys\"A\n" +
 	"\fCreateClient\x121\n" +
 	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\";\n" +
 	"\tSetBranch\x12\x16\n" +
@@ -16142,14 +16827,15 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xd7\x05\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\x95\x06\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x03 \x01(\fR\x03key\x12\x1d\n" +
 	"\n" +
 	"created_ns\x18\x04 \x01(\x03R\tcreatedNs\x12\x12\n" +
-	"\x04test\x18\x05 \x01(\tR\x04test\x12\x15\n" +
+	"\x04test\x18\x05 \x01(\tR\x04test\x12<\n" +
+	"\bimported\x18\xbe\x01 \x01(\v2\x1f.gatehouse.command.TenantOriginR\bimported\x12\x15\n" +
 	"\x06key_ns\x18= \x01(\x03R\x05keyNs\x12&\n" +
 	"\x0fsame_creator_ns\x18> \x01(\x03R\rsameCreatorNs\x12C\n" +
 	"\n" +
@@ -16902,7 +17588,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\x99\x1f\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xcd \n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -17024,7 +17710,12 @@ const file_command_proto_rawDesc = "" +
 	"ImportPack\x98\xb5\x18\x01\x12+\n" +
 	"\rCHANGE_MODELS\x10e\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\fChangeModels\x98\xb5\x18\x01\x123\n" +
 	"\x13RECOMPUTE_TEMPLATES\x10h\x1a\x1a\x88\xb5\x18\x05\x92\xb5\x18\x12RecomputeTemplates\x12%\n" +
-	"\fRECORD_TRIAL\x10k\x1a\x13\x88\xb5\x18\x05\x92\xb5\x18\vRecordTrial\x12;\n" +
+	"\fRECORD_TRIAL\x10k\x1a\x13\x88\xb5\x18\x05\x92\xb5\x18\vRecordTrial\x12*\n" +
+	"\fBEGIN_IMPORT\x10\xe0\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\vBeginImport\x98\xb5\x18\x01\x12(\n" +
+	"\vIMPORT_ROWS\x10\xe1\x01\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\n" +
+	"ImportRows\x98\xb5\x18\x01\x12,\n" +
+	"\rFINISH_IMPORT\x10\xe2\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\fFinishImport\x98\xb5\x18\x01\x12.\n" +
+	"\x0eABANDON_IMPORT\x10\xe3\x01\x1a\x19\x88\xb5\x18\x05\x92\xb5\x18\rAbandonImport\x98\xb5\x18\x01\x12;\n" +
 	"\x17CHANGE_CONNECTOR_SECRET\x10\x85\x01\x1a\x1d\x88\xb5\x18\x05\x92\xb5\x18\x15ChangeConnectorSecret\x12/\n" +
 	"\x11ROTATE_CLIENT_KEY\x10\xa4\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\x0fRotateClientKey\x12-\n" +
 	"\x10SET_TOKEN_ISSUER\x10\xe6\x01\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\x0eSetTokenIssuer\x121\n" +
@@ -17049,7 +17740,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 205)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 213)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -17059,384 +17750,397 @@ var file_command_proto_goTypes = []any{
 	(*Found)(nil),                         // 5: gatehouse.command.Found
 	(*Setup)(nil),                         // 6: gatehouse.command.Setup
 	(*CreateTenant)(nil),                  // 7: gatehouse.command.CreateTenant
-	(*CreateClient)(nil),                  // 8: gatehouse.command.CreateClient
-	(*SetBranch)(nil),                     // 9: gatehouse.command.SetBranch
-	(*RevokeClient)(nil),                  // 10: gatehouse.command.RevokeClient
-	(*RotateClientKey)(nil),               // 11: gatehouse.command.RotateClientKey
-	(*OldKey)(nil),                        // 12: gatehouse.command.OldKey
-	(*CreateSession)(nil),                 // 13: gatehouse.command.CreateSession
-	(*AddEvidence)(nil),                   // 14: gatehouse.command.AddEvidence
-	(*AdvanceChallenge)(nil),              // 15: gatehouse.command.AdvanceChallenge
-	(*Challenge)(nil),                     // 16: gatehouse.command.Challenge
-	(*Attend)(nil),                        // 17: gatehouse.command.Attend
-	(*Submit)(nil),                        // 18: gatehouse.command.Submit
-	(*CancelSession)(nil),                 // 19: gatehouse.command.CancelSession
-	(*UnlockSubject)(nil),                 // 20: gatehouse.command.UnlockSubject
-	(*Retry)(nil),                         // 21: gatehouse.command.Retry
-	(*Observation)(nil),                   // 22: gatehouse.command.Observation
-	(*Complete)(nil),                      // 23: gatehouse.command.Complete
-	(*Screened)(nil),                      // 24: gatehouse.command.Screened
-	(*Return)(nil),                        // 25: gatehouse.command.Return
-	(*Fail)(nil),                          // 26: gatehouse.command.Fail
-	(*ClaimCase)(nil),                     // 27: gatehouse.command.ClaimCase
-	(*ReleaseCase)(nil),                   // 28: gatehouse.command.ReleaseCase
-	(*DecideCase)(nil),                    // 29: gatehouse.command.DecideCase
-	(*EnterIdentity)(nil),                 // 30: gatehouse.command.EnterIdentity
-	(*AssignCase)(nil),                    // 31: gatehouse.command.AssignCase
-	(*NoteCase)(nil),                      // 32: gatehouse.command.NoteCase
-	(*EscalateCase)(nil),                  // 33: gatehouse.command.EscalateCase
-	(*ReopenCase)(nil),                    // 34: gatehouse.command.ReopenCase
-	(*RetakeCase)(nil),                    // 35: gatehouse.command.RetakeCase
-	(*Tick)(nil),                          // 36: gatehouse.command.Tick
-	(*Probe)(nil),                         // 37: gatehouse.command.Probe
-	(*Probed)(nil),                        // 38: gatehouse.command.Probed
-	(*EraseSubject)(nil),                  // 39: gatehouse.command.EraseSubject
-	(*Finalise)(nil),                      // 40: gatehouse.command.Finalise
-	(*RenewCode)(nil),                     // 41: gatehouse.command.RenewCode
-	(*Block)(nil),                         // 42: gatehouse.command.Block
-	(*Unblock)(nil),                       // 43: gatehouse.command.Unblock
-	(*SealSegment)(nil),                   // 44: gatehouse.command.SealSegment
-	(*Cosign)(nil),                        // 45: gatehouse.command.Cosign
-	(*SetAuthority)(nil),                  // 46: gatehouse.command.SetAuthority
-	(*StartEpoch)(nil),                    // 47: gatehouse.command.StartEpoch
-	(*Signed)(nil),                        // 48: gatehouse.command.Signed
-	(*ChangeAuthority)(nil),               // 49: gatehouse.command.ChangeAuthority
-	(*SetRing)(nil),                       // 50: gatehouse.command.SetRing
-	(*Invite)(nil),                        // 51: gatehouse.command.Invite
-	(*Join)(nil),                          // 52: gatehouse.command.Join
-	(*ChangeMember)(nil),                  // 53: gatehouse.command.ChangeMember
-	(*RemoveMember)(nil),                  // 54: gatehouse.command.RemoveMember
-	(*Reassign)(nil),                      // 55: gatehouse.command.Reassign
-	(*AddWebhook)(nil),                    // 56: gatehouse.command.AddWebhook
-	(*ChangeWebhook)(nil),                 // 57: gatehouse.command.ChangeWebhook
-	(*RemoveWebhook)(nil),                 // 58: gatehouse.command.RemoveWebhook
-	(*SettleNotices)(nil),                 // 59: gatehouse.command.SettleNotices
-	(*Settled)(nil),                       // 60: gatehouse.command.Settled
-	(*ResendNotices)(nil),                 // 61: gatehouse.command.ResendNotices
-	(*SaveUser)(nil),                      // 62: gatehouse.command.SaveUser
-	(*EndLogins)(nil),                     // 63: gatehouse.command.EndLogins
-	(*NoteLogins)(nil),                    // 64: gatehouse.command.NoteLogins
-	(*Seen)(nil),                          // 65: gatehouse.command.Seen
-	(*SlowSignin)(nil),                    // 66: gatehouse.command.SlowSignin
-	(*SetProvider)(nil),                   // 67: gatehouse.command.SetProvider
-	(*ChangePolicy)(nil),                  // 68: gatehouse.command.ChangePolicy
-	(*SettlePolicy)(nil),                  // 69: gatehouse.command.SettlePolicy
-	(*SetQuota)(nil),                      // 70: gatehouse.command.SetQuota
-	(*ProposeTrust)(nil),                  // 71: gatehouse.command.ProposeTrust
-	(*SettleTrust)(nil),                   // 72: gatehouse.command.SettleTrust
-	(*TrustVersion)(nil),                  // 73: gatehouse.command.TrustVersion
-	(*SetTariff)(nil),                     // 74: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 75: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 76: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 77: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 78: gatehouse.command.TenantRequest
-	(*TenantDeletion)(nil),                // 79: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 80: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 81: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 82: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 83: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 84: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 85: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 86: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 87: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 88: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 89: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 90: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 91: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 92: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 93: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 94: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 95: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 96: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 97: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 98: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 99: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 100: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 101: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 102: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 103: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 104: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 105: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 106: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 107: gatehouse.command.Tenant
-	(*Client)(nil),                        // 108: gatehouse.command.Client
-	(*Issuer)(nil),                        // 109: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 110: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 111: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 112: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 113: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 114: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 115: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 116: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 117: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 118: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 119: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 120: gatehouse.command.Session
-	(*Evidence)(nil),                      // 121: gatehouse.command.Evidence
-	(*Result)(nil),                        // 122: gatehouse.command.Result
-	(*Template)(nil),                      // 123: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 124: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 125: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 126: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 127: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 128: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 129: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 130: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 131: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 132: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 133: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 134: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 135: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 136: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 137: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 138: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 139: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 140: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 141: gatehouse.command.Replay
-	(*Head)(nil),                          // 142: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 143: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 144: gatehouse.command.Authority
-	(*Ring)(nil),                          // 145: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 146: gatehouse.command.Invitation
-	(*Member)(nil),                        // 147: gatehouse.command.Member
-	(*Location)(nil),                      // 148: gatehouse.command.Location
-	(*Webhook)(nil),                       // 149: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 150: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 151: gatehouse.command.Secret
-	(*Notice)(nil),                        // 152: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 153: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 154: gatehouse.command.Triage
-	(*Case)(nil),                          // 155: gatehouse.command.Case
-	(*Step)(nil),                          // 156: gatehouse.command.Step
-	(*Desk)(nil),                          // 157: gatehouse.command.Desk
-	(*User)(nil),                          // 158: gatehouse.command.User
-	(*Login)(nil),                         // 159: gatehouse.command.Login
-	(*Provider)(nil),                      // 160: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 161: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 162: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 163: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 164: gatehouse.command.Group
-	(*SetTier)(nil),                       // 165: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 166: gatehouse.command.Tier
-	(*TierTarget)(nil),                    // 167: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 168: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 169: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 170: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 171: gatehouse.command.TierReport
-	(*SetBackup)(nil),                     // 172: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 173: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 174: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 175: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 176: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 177: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 178: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 179: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 180: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 181: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 182: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 183: gatehouse.command.Policy
-	(*Connector)(nil),                     // 184: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 185: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 186: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 187: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 188: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 189: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 190: gatehouse.command.Quota
-	(*Usage)(nil),                         // 191: gatehouse.command.Usage
-	(*List)(nil),                          // 192: gatehouse.command.List
-	(*ListContent)(nil),                   // 193: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 194: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 195: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 196: gatehouse.command.Raised
-	(*Identity)(nil),                      // 197: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 198: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 199: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 200: gatehouse.command.Judgement
-	nil,                                   // 201: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 202: gatehouse.command.Event.FactsEntry
-	nil,                                   // 203: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 204: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 205: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 206: google.protobuf.EnumValueOptions
+	(*BeginImport)(nil),                   // 8: gatehouse.command.BeginImport
+	(*ImportRows)(nil),                    // 9: gatehouse.command.ImportRows
+	(*ImportedRow)(nil),                   // 10: gatehouse.command.ImportedRow
+	(*FinishImport)(nil),                  // 11: gatehouse.command.FinishImport
+	(*AbandonImport)(nil),                 // 12: gatehouse.command.AbandonImport
+	(*TenantImport)(nil),                  // 13: gatehouse.command.TenantImport
+	(*TenantOrigin)(nil),                  // 14: gatehouse.command.TenantOrigin
+	(*ImportedLog)(nil),                   // 15: gatehouse.command.ImportedLog
+	(*CreateClient)(nil),                  // 16: gatehouse.command.CreateClient
+	(*SetBranch)(nil),                     // 17: gatehouse.command.SetBranch
+	(*RevokeClient)(nil),                  // 18: gatehouse.command.RevokeClient
+	(*RotateClientKey)(nil),               // 19: gatehouse.command.RotateClientKey
+	(*OldKey)(nil),                        // 20: gatehouse.command.OldKey
+	(*CreateSession)(nil),                 // 21: gatehouse.command.CreateSession
+	(*AddEvidence)(nil),                   // 22: gatehouse.command.AddEvidence
+	(*AdvanceChallenge)(nil),              // 23: gatehouse.command.AdvanceChallenge
+	(*Challenge)(nil),                     // 24: gatehouse.command.Challenge
+	(*Attend)(nil),                        // 25: gatehouse.command.Attend
+	(*Submit)(nil),                        // 26: gatehouse.command.Submit
+	(*CancelSession)(nil),                 // 27: gatehouse.command.CancelSession
+	(*UnlockSubject)(nil),                 // 28: gatehouse.command.UnlockSubject
+	(*Retry)(nil),                         // 29: gatehouse.command.Retry
+	(*Observation)(nil),                   // 30: gatehouse.command.Observation
+	(*Complete)(nil),                      // 31: gatehouse.command.Complete
+	(*Screened)(nil),                      // 32: gatehouse.command.Screened
+	(*Return)(nil),                        // 33: gatehouse.command.Return
+	(*Fail)(nil),                          // 34: gatehouse.command.Fail
+	(*ClaimCase)(nil),                     // 35: gatehouse.command.ClaimCase
+	(*ReleaseCase)(nil),                   // 36: gatehouse.command.ReleaseCase
+	(*DecideCase)(nil),                    // 37: gatehouse.command.DecideCase
+	(*EnterIdentity)(nil),                 // 38: gatehouse.command.EnterIdentity
+	(*AssignCase)(nil),                    // 39: gatehouse.command.AssignCase
+	(*NoteCase)(nil),                      // 40: gatehouse.command.NoteCase
+	(*EscalateCase)(nil),                  // 41: gatehouse.command.EscalateCase
+	(*ReopenCase)(nil),                    // 42: gatehouse.command.ReopenCase
+	(*RetakeCase)(nil),                    // 43: gatehouse.command.RetakeCase
+	(*Tick)(nil),                          // 44: gatehouse.command.Tick
+	(*Probe)(nil),                         // 45: gatehouse.command.Probe
+	(*Probed)(nil),                        // 46: gatehouse.command.Probed
+	(*EraseSubject)(nil),                  // 47: gatehouse.command.EraseSubject
+	(*Finalise)(nil),                      // 48: gatehouse.command.Finalise
+	(*RenewCode)(nil),                     // 49: gatehouse.command.RenewCode
+	(*Block)(nil),                         // 50: gatehouse.command.Block
+	(*Unblock)(nil),                       // 51: gatehouse.command.Unblock
+	(*SealSegment)(nil),                   // 52: gatehouse.command.SealSegment
+	(*Cosign)(nil),                        // 53: gatehouse.command.Cosign
+	(*SetAuthority)(nil),                  // 54: gatehouse.command.SetAuthority
+	(*StartEpoch)(nil),                    // 55: gatehouse.command.StartEpoch
+	(*Signed)(nil),                        // 56: gatehouse.command.Signed
+	(*ChangeAuthority)(nil),               // 57: gatehouse.command.ChangeAuthority
+	(*SetRing)(nil),                       // 58: gatehouse.command.SetRing
+	(*Invite)(nil),                        // 59: gatehouse.command.Invite
+	(*Join)(nil),                          // 60: gatehouse.command.Join
+	(*ChangeMember)(nil),                  // 61: gatehouse.command.ChangeMember
+	(*RemoveMember)(nil),                  // 62: gatehouse.command.RemoveMember
+	(*Reassign)(nil),                      // 63: gatehouse.command.Reassign
+	(*AddWebhook)(nil),                    // 64: gatehouse.command.AddWebhook
+	(*ChangeWebhook)(nil),                 // 65: gatehouse.command.ChangeWebhook
+	(*RemoveWebhook)(nil),                 // 66: gatehouse.command.RemoveWebhook
+	(*SettleNotices)(nil),                 // 67: gatehouse.command.SettleNotices
+	(*Settled)(nil),                       // 68: gatehouse.command.Settled
+	(*ResendNotices)(nil),                 // 69: gatehouse.command.ResendNotices
+	(*SaveUser)(nil),                      // 70: gatehouse.command.SaveUser
+	(*EndLogins)(nil),                     // 71: gatehouse.command.EndLogins
+	(*NoteLogins)(nil),                    // 72: gatehouse.command.NoteLogins
+	(*Seen)(nil),                          // 73: gatehouse.command.Seen
+	(*SlowSignin)(nil),                    // 74: gatehouse.command.SlowSignin
+	(*SetProvider)(nil),                   // 75: gatehouse.command.SetProvider
+	(*ChangePolicy)(nil),                  // 76: gatehouse.command.ChangePolicy
+	(*SettlePolicy)(nil),                  // 77: gatehouse.command.SettlePolicy
+	(*SetQuota)(nil),                      // 78: gatehouse.command.SetQuota
+	(*ProposeTrust)(nil),                  // 79: gatehouse.command.ProposeTrust
+	(*SettleTrust)(nil),                   // 80: gatehouse.command.SettleTrust
+	(*TrustVersion)(nil),                  // 81: gatehouse.command.TrustVersion
+	(*SetTariff)(nil),                     // 82: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 83: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 84: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 85: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 86: gatehouse.command.TenantRequest
+	(*TenantDeletion)(nil),                // 87: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 88: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 89: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 90: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 91: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 92: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 93: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 94: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 95: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 96: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 97: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 98: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 99: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 100: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 101: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 102: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 103: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 104: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 105: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 106: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 107: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 108: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 109: gatehouse.command.EndRenewal
+	(*NoteWiped)(nil),                     // 110: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 111: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 112: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 113: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 114: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 115: gatehouse.command.Tenant
+	(*Client)(nil),                        // 116: gatehouse.command.Client
+	(*Issuer)(nil),                        // 117: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 118: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 119: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 120: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 121: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 122: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 123: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 124: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 125: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 126: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 127: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 128: gatehouse.command.Session
+	(*Evidence)(nil),                      // 129: gatehouse.command.Evidence
+	(*Result)(nil),                        // 130: gatehouse.command.Result
+	(*Template)(nil),                      // 131: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 132: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 133: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 134: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 135: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 136: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 137: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 138: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 139: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 140: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 141: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 142: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 143: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 144: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 145: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 146: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 147: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 148: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 149: gatehouse.command.Replay
+	(*Head)(nil),                          // 150: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 151: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 152: gatehouse.command.Authority
+	(*Ring)(nil),                          // 153: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 154: gatehouse.command.Invitation
+	(*Member)(nil),                        // 155: gatehouse.command.Member
+	(*Location)(nil),                      // 156: gatehouse.command.Location
+	(*Webhook)(nil),                       // 157: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 158: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 159: gatehouse.command.Secret
+	(*Notice)(nil),                        // 160: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 161: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 162: gatehouse.command.Triage
+	(*Case)(nil),                          // 163: gatehouse.command.Case
+	(*Step)(nil),                          // 164: gatehouse.command.Step
+	(*Desk)(nil),                          // 165: gatehouse.command.Desk
+	(*User)(nil),                          // 166: gatehouse.command.User
+	(*Login)(nil),                         // 167: gatehouse.command.Login
+	(*Provider)(nil),                      // 168: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 169: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 170: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 171: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 172: gatehouse.command.Group
+	(*SetTier)(nil),                       // 173: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 174: gatehouse.command.Tier
+	(*TierTarget)(nil),                    // 175: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 176: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 177: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 178: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 179: gatehouse.command.TierReport
+	(*SetBackup)(nil),                     // 180: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 181: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 182: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 183: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 184: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 185: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 186: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 187: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 188: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 189: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 190: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 191: gatehouse.command.Policy
+	(*Connector)(nil),                     // 192: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 193: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 194: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 195: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 196: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 197: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 198: gatehouse.command.Quota
+	(*Usage)(nil),                         // 199: gatehouse.command.Usage
+	(*List)(nil),                          // 200: gatehouse.command.List
+	(*ListContent)(nil),                   // 201: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 202: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 203: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 204: gatehouse.command.Raised
+	(*Identity)(nil),                      // 205: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 206: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 207: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 208: gatehouse.command.Judgement
+	nil,                                   // 209: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 210: gatehouse.command.Event.FactsEntry
+	nil,                                   // 211: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 212: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 213: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 214: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	201, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	202, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	130, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	107, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	108, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	107, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	108, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	108, // 11: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	120, // 12: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	110, // 13: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	121, // 14: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	16,  // 15: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	121, // 16: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	203, // 17: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	122, // 18: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	123, // 19: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	154, // 20: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	24,  // 21: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	22,  // 22: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	85,  // 23: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	87,  // 24: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	204, // 25: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	24,  // 26: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	148, // 27: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	87,  // 28: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	24,  // 29: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	154, // 30: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	85,  // 31: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	205, // 32: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	37,  // 33: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	140, // 34: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	110, // 35: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	123, // 36: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	143, // 37: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	144, // 38: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	48,  // 39: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	145, // 40: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	146, // 41: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	147, // 42: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	148, // 43: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	149, // 44: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	60,  // 45: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	158, // 46: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	159, // 47: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	65,  // 48: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	160, // 49: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	183, // 50: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	190, // 51: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	73,  // 52: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	110, // 53: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	2,   // 54: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 55: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	80,  // 56: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	78,  // 57: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 58: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 59: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	2,   // 60: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 61: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	198, // 62: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	110, // 63: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	194, // 64: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 65: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	85,  // 66: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	200, // 67: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	196, // 68: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	196, // 69: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	154, // 70: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	91,  // 71: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	92,  // 72: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	91,  // 73: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	196, // 74: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	24,  // 75: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	154, // 76: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	96,  // 77: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	24,  // 78: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	154, // 79: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	110, // 80: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	196, // 81: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	111, // 82: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	100, // 83: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	105, // 84: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	141, // 85: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	185, // 86: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	80,  // 87: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	78,  // 88: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	79,  // 89: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	163, // 90: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	109, // 91: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	73,  // 92: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	73,  // 93: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	12,  // 94: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	109, // 95: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	109, // 96: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	112, // 97: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	113, // 98: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	114, // 99: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	114, // 100: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	121, // 101: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	115, // 102: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	16,  // 103: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	129, // 104: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	125, // 105: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	129, // 106: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	128, // 107: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	128, // 108: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	130, // 109: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	130, // 110: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 111: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	130, // 112: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	130, // 113: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	133, // 114: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	134, // 115: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	137, // 116: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	137, // 117: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	137, // 118: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 119: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	148, // 120: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	151, // 121: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	149, // 122: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	154, // 123: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 124: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	156, // 125: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	121, // 126: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	156, // 127: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 128: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	148, // 129: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	109, // 130: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	164, // 131: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	163, // 132: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	108, // 133: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	164, // 134: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	167, // 135: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	167, // 136: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	173, // 137: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	174, // 138: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	176, // 139: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	176, // 140: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	176, // 141: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 142: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 143: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	181, // 144: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 145: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 146: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	150, // 147: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	184, // 148: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	151, // 149: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 150: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 151: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	189, // 152: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	188, // 153: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 154: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	198, // 155: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	198, // 156: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	198, // 157: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	195, // 158: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	194, // 159: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	189, // 160: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	193, // 161: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	154, // 162: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	199, // 163: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 164: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 165: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	194, // 166: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 167: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	189, // 168: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	206, // 169: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	206, // 170: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	206, // 171: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	172, // [172:172] is the sub-list for method output_type
-	172, // [172:172] is the sub-list for method input_type
-	172, // [172:172] is the sub-list for extension type_name
-	169, // [169:172] is the sub-list for extension extendee
-	0,   // [0:169] is the sub-list for field type_name
+	209, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	210, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	138, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	115, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	116, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	115, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	116, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	10,  // 11: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
+	115, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	2,   // 13: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
+	15,  // 14: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
+	116, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	128, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	118, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	129, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
+	129, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	211, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	130, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	131, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	162, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	32,  // 25: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	93,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	95,  // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	212, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	156, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	95,  // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	162, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	93,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	213, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	148, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	118, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	131, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	151, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	152, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	56,  // 43: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	153, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	154, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	155, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	156, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	157, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	68,  // 49: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	166, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	167, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	168, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	191, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	198, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	118, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 59: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	88,  // 60: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	86,  // 61: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 62: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 63: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	2,   // 64: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 65: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	206, // 66: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	118, // 67: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	202, // 68: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 69: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	93,  // 70: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	208, // 71: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	204, // 72: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	204, // 73: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	162, // 74: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	99,  // 75: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	100, // 76: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	99,  // 77: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	204, // 78: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	32,  // 79: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	162, // 80: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	104, // 81: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	32,  // 82: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	162, // 83: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	118, // 84: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	204, // 85: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	119, // 86: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	108, // 87: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	113, // 88: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	149, // 89: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 90: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	193, // 91: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	88,  // 92: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	86,  // 93: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	87,  // 94: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	171, // 95: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	117, // 96: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	81,  // 97: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	81,  // 98: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	20,  // 99: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	117, // 100: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	117, // 101: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	120, // 102: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	121, // 103: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	122, // 104: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	122, // 105: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	129, // 106: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	123, // 107: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 108: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	137, // 109: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	133, // 110: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	137, // 111: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	136, // 112: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	136, // 113: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	138, // 114: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	138, // 115: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 116: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	138, // 117: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	138, // 118: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	141, // 119: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	142, // 120: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	145, // 121: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	145, // 122: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	145, // 123: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 124: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	156, // 125: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	159, // 126: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	157, // 127: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	162, // 128: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 129: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	164, // 130: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	129, // 131: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	164, // 132: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 133: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	156, // 134: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	117, // 135: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	172, // 136: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	171, // 137: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	116, // 138: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	172, // 139: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	175, // 140: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	175, // 141: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	181, // 142: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	182, // 143: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	184, // 144: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	184, // 145: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	184, // 146: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 147: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 148: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	189, // 149: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 150: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 151: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	158, // 152: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	192, // 153: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	159, // 154: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 155: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 156: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	197, // 157: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	196, // 158: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 159: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	206, // 160: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	206, // 161: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	206, // 162: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	203, // 163: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	202, // 164: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	197, // 165: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	201, // 166: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	162, // 167: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	207, // 168: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 169: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 170: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	202, // 171: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 172: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	197, // 173: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	214, // 174: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	214, // 175: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	214, // 176: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	177, // [177:177] is the sub-list for method output_type
+	177, // [177:177] is the sub-list for method input_type
+	177, // [177:177] is the sub-list for extension type_name
+	174, // [174:177] is the sub-list for extension extendee
+	0,   // [0:174] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -17444,14 +18148,14 @@ func file_command_proto_init() {
 	if File_command_proto != nil {
 		return
 	}
-	file_command_proto_msgTypes[52].OneofWrappers = []any{}
+	file_command_proto_msgTypes[60].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   205,
+			NumMessages:   213,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

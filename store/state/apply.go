@@ -60,6 +60,9 @@ func (a *applier) run(payload proto.Message) error {
 		a.rowBudget = math.MaxInt
 	}
 	a.corrected = a.isVersionActive(sinceRuleFixes)
+	if a.Tenant != "" && isImporting(a, a.Tenant) {
+		return refuse(NoTenant)
+	}
 	if err := a.checkTenantStatus(); err != nil {
 		return err
 	}
@@ -97,6 +100,14 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.createTenant(p.Tenant, p.Admin)
 	case *command.CreateClient:
 		return a.createClient(a.Tenant, p.Client)
+	case *command.BeginImport:
+		return a.beginImport(p)
+	case *command.ImportRows:
+		return a.importRows(p)
+	case *command.FinishImport:
+		return a.finishImport(p)
+	case *command.AbandonImport:
+		return a.abandonImport(p)
 	case *command.SetBranch:
 		return a.setBranch(p)
 	case *command.RevokeClient:

@@ -260,6 +260,9 @@ func (l *logChecker) collectAnchor(leaf *audit.Leaf) error {
 	system, epoch, _ := parseLogRowName(l.name)
 	_, _, own, _ := audit.ParseOrigin(name) // 0 if name is not an origin
 	row := logRowName(leaf.Object.ID, uint64(own))
+	if imported := ImportedLogName(name); l.isKnownLog(imported) { // its epoch is another cluster's
+		row, own = imported, 0
+	}
 	want, originErr := logOrigin(l, row)
 	if system != audit.System || err != nil || originErr != nil || name != want || uint64(own) > epoch {
 		return l.addFinding("anchor", l.describeLeaf(uint64(leaf.Seq)), "invalid anchor event")
@@ -282,7 +285,7 @@ func (l *logChecker) checkAnchors(head *command.Head, anchors []anchorRecord) er
 			continue
 		}
 		last = a.size
-		if a.epoch != own && (a.epoch != head.AnchorEpoch || uint64(a.seq) != head.AnchorSeq) {
+		if (a.epoch != own || isImportedLog(l.name)) && (a.epoch != head.AnchorEpoch || uint64(a.seq) != head.AnchorSeq) {
 			if err := l.addFinding("anchor", at, "the head of %s does not refer to this anchor", l.name); err != nil {
 				return err
 			}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"strconv"
@@ -29,9 +30,10 @@ func logRowName(log string, epoch uint64) string {
 
 // parseLogRowName is the inverse of logRowName.
 func parseLogRowName(row string) (log string, epoch uint64, ok bool) {
+	row, _, imported := strings.Cut(row, "@") // see ImportedLogName
 	log, after, later := strings.Cut(row, "/e")
 	if !later {
-		return row, 1, true
+		return row, 1, !imported
 	}
 	epoch, err := strconv.ParseUint(after, 10, 63)
 	return log, epoch, err == nil && row == EpochLogName(log, epoch)
@@ -42,6 +44,9 @@ func parseLogRowName(row string) (log string, epoch uint64, ok bool) {
 func resolveLogRow(r reader, log string) string {
 	if !strings.Contains(log, "/") {
 		return logRowName(log, metaUint64(r, metaEpoch))
+	}
+	if importedLogCluster(log) != "" {
+		return log
 	}
 	name, epoch, _ := parseLogRowName(log) // an invalid name matches no row
 	return logRowName(name, epoch)
@@ -64,7 +69,7 @@ func originOf(f *command.Found, row string) (string, error) {
 		return "", fmt.Errorf("%w: the cluster's bootstrap record is missing", ErrUnusable)
 	}
 	log, epoch, ok := parseLogRowName(row)
-	name, err := audit.Origin(f.Cluster, log, int64(epoch))
+	name, err := audit.Origin(cmp.Or(importedLogCluster(row), f.Cluster), log, int64(epoch))
 	if err != nil || !ok {
 		return "", fmt.Errorf("%w: invalid log name %.100q: %w", ErrUnusable, row, err)
 	}
@@ -158,7 +163,7 @@ func (v *View) Logs() ([]string, error) {
 	return logs, err
 }
 
-// AllLogs returns the result of Logs, followed by the non-empty logs of earlier epochs.
+// AllLogs returns the result of Logs, followed by the non-empty logs of earlier epochs and the imported ones.
 func (v *View) AllLogs() ([]string, error) {
 	logs, err := v.Logs()
 	if err != nil {
@@ -172,5 +177,9 @@ func (v *View) AllLogs() ([]string, error) {
 			}
 		}
 	}
-	return all, nil
+	records, err := v.TenantRecords()
+	for _, t := range records {
+		all = append(all, importedLogNames(t)...)
+	}
+	return all, err
 }

@@ -60,7 +60,7 @@ func (s *State) readCommitted(read func(*bolt.Tx)) (err error) {
 // BlobOwner returns the session that has the blob as evidence. Error: ErrNotFound.
 func (v *View) BlobOwner(blob string) (*command.Session, error) {
 	of := v.get(blobs, key(blob))
-	if of == nil {
+	if of == nil || isImporting(v, firstPart(of)) {
 		return nil, ErrNotFound
 	}
 	return load[command.Session](v, sessions, of)

@@ -81,7 +81,7 @@ func (a *applier) retireEvidence(s *command.Session, e *command.Evidence) error 
 
 // archiveResult keeps the current result of a session that is about to be decided again.
 func (a *applier) archiveResult(s *command.Session) {
-	a.put(results, key(s.Tenant, s.Id, uint64Key(a.entry.Index)), a.get(results, key(s.Tenant, s.Id)))
+	a.put(results, key(s.Tenant, s.Id, uint64Key(a.serial(s.Tenant))), a.get(results, key(s.Tenant, s.Id)))
 }
 
 // requeueCase returns a waiting case to its queue, with or without new pictures.

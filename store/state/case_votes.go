@@ -62,7 +62,7 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	}
 	vote := a.addStep(c, &command.Step{Action: StepDecide, Outcome: p.Outcome, Reason: p.Reason, Note: p.Note, Location: p.Location})
 	if accepting.needsTwo() {
-		vote.Diligence, vote.Index = p.Diligence, a.entry.Index
+		vote.Diligence, vote.Index = p.Diligence, a.serial(a.Tenant)
 	}
 	if c.Triage.Second && len(before) == 0 {
 		if err := a.recordSecretVote(vote, e); err != nil {

@@ -68,6 +68,7 @@ type checker struct {
 	segments    *segment.Store
 	decodeLeaf  func([]byte) (*audit.Leaf, error)
 	logged      map[string]sessionEvents           // what the current tenant's audit log records about each session
+	importing   map[string]bool                    // the tenants of unfinished imports
 	deleted     map[string]*command.TenantDeletion // by tenant
 }
 
@@ -98,6 +99,9 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 		return c.checkEmpty()
 	}
 	c.findDeletedTenants()
+	if err := c.findImports(); err != nil {
+		return err
+	}
 	if err := c.checkRowOwners(); err != nil {
 		return err
 	}
@@ -157,11 +161,15 @@ func (c *checker) checkRowOwners() error {
 		cursor := c.buckets[t].Cursor()
 		for k, _ := cursor.First(); k != nil; {
 			first, _, _ := bytes.Cut(k, []byte{0})
+			if c.isBeingImported(t, k, nil) {
+				k, _ = cursor.Seek(append(bytes.Clone(first), 1))
+				continue
+			}
 			owner := first
 			system := t == heads || t == leaves || t == hashes || t == cosignatures
 			if system {
-				log, epoch, ok := parseLogRowName(string(first))
-				if err := c.expect(ok && epoch <= metaUint64(c, metaEpoch), "log", describeRow(t, k), "there is no such epoch"); err != nil {
+				log, _, _ := parseLogRowName(string(first))
+				if err := c.expect(c.isKnownLog(string(first)), "log", describeRow(t, k), "there is no such epoch"); err != nil {
 					return err
 				}
 				owner = []byte(log)
@@ -195,7 +203,7 @@ func (c *checker) checkHeadsExist(t table) error {
 	cursor := c.buckets[t].Cursor()
 	for k, _ := cursor.First(); k != nil; {
 		log, _, _ := bytes.Cut(k, []byte{0})
-		if c.get(heads, log) == nil {
+		if c.get(heads, log) == nil && !c.isBeingImported(t, k, nil) {
 			if err := c.addFinding("log", string(log), "the log's head is missing"); err != nil {
 				return err
 			}
@@ -207,8 +215,11 @@ func (c *checker) checkHeadsExist(t table) error {
 
 func (c *checker) checkTenant(id string, anchors map[string][]anchorRecord) error {
 	c.logged = map[string]sessionEvents{}
+	logs := importedLogNames(loadOrNil[command.Tenant](c, tenants, id))
 	for epoch := range c.epochs() {
-		row := logRowName(id, epoch)
+		logs = append(logs, logRowName(id, epoch))
+	}
+	for _, row := range logs {
 		if _, err := c.checkLog(row, anchors[row]); err != nil {
 			return err
 		}
@@ -249,7 +260,7 @@ func (c *checker) expect(ok bool, kind, where, what string, args ...any) error {
 // eachRow calls do for every row of a table under a prefix.
 func (c *checker) eachRow(t table, prefix []byte, do func(k, v []byte) error) (err error) {
 	c.scan(t, prefix, nil, func(k, v []byte) bool {
-		if err = c.ctx.Err(); err == nil && !c.isLeftOver(t, k, v) {
+		if err = c.ctx.Err(); err == nil && !c.isLeftOver(t, k, v) && !c.isBeingImported(t, k, v) {
 			err = do(k, v)
 		}
 		c.advanceProgress(1)

@@ -70,6 +70,12 @@ const (
 	NoUser             Refusal = "no_user"
 	NoLogin            Refusal = "no_login"
 	ProviderChanged    Refusal = "provider_changed"
+	NoImport           Refusal = "no_import"
+	OtherImport        Refusal = "other_import" // of the same tenant, from another file or by a later upload
+	TooManyImports     Refusal = "too_many_imports"
+	ImportUnfinished   Refusal = "import_unfinished"
+	CredentialTaken    Refusal = "credential_taken" // an imported client or user is also another tenant's
+	StillUpgrading     Refusal = "still_upgrading"  // a backfill would count the imported rows twice
 	NameTaken          Refusal = "name_taken"
 	UserChanged        Refusal = "user_changed" // the user has changed since the proposer read it
 	OnHold             Refusal = "on_hold"      // the person or session is under a legal hold

@@ -52,7 +52,7 @@ func (a *applier) enrolApplicant(tenant, subject string, t *command.Template, un
 		}
 		a.applicants++
 	}
-	t.Enrolled, t.UntilNs = applicantNumber(a.entry.Index, n), until
+	t.Enrolled, t.UntilNs = applicantNumber(a.serial(tenant), n), until
 	if err := a.storeTemplate(tenant, FaceListApplicants, t); err != nil {
 		return err
 	}

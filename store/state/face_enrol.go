@@ -51,7 +51,7 @@ func (a *applier) enrolFace(tenant, list, subject string, t *command.Template) e
 	if a.corrected && a.enrolled {
 		return errors.New("cannot enrol a second face under the same log entry index")
 	}
-	t.Enrolled, a.enrolled = a.entry.Index, true
+	t.Enrolled, a.enrolled = a.serial(tenant), true
 	if err := a.storeTemplate(tenant, list, t); err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (a *applier) unenrolFace(tenant, id string) error {
 	if a.isVersionActive(sinceRemovalPruning) {
 		e.RemovedNs = a.ProposedAtNs
 	}
-	return a.store(removals, key(tenant, uint64Key(a.entry.Index)+uint64Key(t.Enrolled)), e)
+	return a.store(removals, key(tenant, uint64Key(a.serial(tenant))+uint64Key(t.Enrolled)), e)
 }
 
 // sinceRemovalPruning is the version from which removal records expire.

@@ -47,6 +47,7 @@ type generator struct {
 	faces      map[string]bool // sessions that had a template after the last step
 	members    cast
 	unrepaired bool   // that copy is from before the upgrade
+	transfers  bool   // ten_a moves to other clusters on the way
 	noRestore  bool   // replaying the log alone must give the state
 	deletes    bool   // the run ends with the deletion of ten_a
 	backup     string // a copy of the state's file that a restore can go back to
@@ -342,6 +343,10 @@ func (g *generator) run() {
 		g.moves(movesPerRun)
 		g.verifyEventIDs()
 	}
+	for n := 0; g.transfers && n < 2 && g.canTransfer(); n++ {
+		g.transfer()
+		g.moves(movesPerRun / 4)
+	}
 	if g.deletes {
 		g.deleteTenant()
 		return
@@ -364,6 +369,7 @@ func TestGenerator(t *testing.T) {
 			for n := seeds.Add(1) - 1; n < runs && failures.Load() < 10; n = seeds.Add(1) - 1 {
 				t.Run(fmt.Sprint("seed ", *generatorSeed+n), func(t *testing.T) {
 					g := newGenerator(t, *generatorSeed+n)
+					g.transfers = (*generatorSeed+n)%5 == 2
 					g.deletes = (*generatorSeed+n)%4 == 3 && (n > 0 || runs == 1)
 					if err := play(g.run); err != nil {
 						failures.Add(1)

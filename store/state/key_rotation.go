@@ -89,7 +89,7 @@ func (v *View) SealedRows(name string, parts ...string) (keys, rows [][]byte) {
 func (v *View) OldShards(t *command.Tenant, before int64) *command.Shards {
 	old := &command.Shards{Tenant: t.Id}
 	for shard := range 256 {
-		epoch, since := uint32(1), t.CreatedNs
+		epoch, since := uint32(1), max(t.CreatedNs, t.GetImported().GetAtNs())
 		if b := v.get(shards, key(t.Id, string([]byte{byte(shard)}))); len(b) == 12 {
 			epoch, since = binary.BigEndian.Uint32(b), int64(binary.BigEndian.Uint64(b[4:]))
 		}

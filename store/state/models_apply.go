@@ -49,6 +49,8 @@ func (a *applier) importPack(p *command.ImportPack) error {
 		return nil
 	case m.Other != nil:
 		return refuse(OtherPackInUse)
+	case hasImports(a): // the migration would miss its faces
+		return refuse(ImportUnfinished)
 	case p.Pack.Name == m.Active.Name, p.Pack.Model == m.Active.Model && p.Pack.Dimension != m.Active.Dimension:
 		return refuse(PackConflict) // results and settings refer to a pack by its name
 	}

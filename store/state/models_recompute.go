@@ -101,9 +101,9 @@ func (a *applier) recomputeTemplates(p *command.RecomputeTemplates) error {
 	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
-	cursor, future := c.Enrolled, a.entry.Index
+	cursor, future := c.Enrolled, a.serial(a.Tenant)
 	if enrolmentTable(p.After) == applicants {
-		cursor, future = max(c.Applicant, firstApplicant), applicantNumber(a.entry.Index, 0)
+		cursor, future = max(c.Applicant, firstApplicant), applicantNumber(a.serial(a.Tenant), 0)
 	}
 	switch {
 	case m.Next == "" || p.Migration != m.Id:

@@ -50,7 +50,7 @@ func (a *applier) changePolicy(p *command.ChangePolicy) error {
 	if s.Revision != p.Revision {
 		return refuse(PolicyChanged)
 	}
-	next := &command.Proposal{Change: a.entry.Index, Number: p.Number, Undo: p.Undo, By: a.Actor, AtNs: a.ProposedAtNs}
+	next := &command.Proposal{Change: a.serial(a.Tenant), Number: p.Number, Undo: p.Undo, By: a.Actor, AtNs: a.ProposedAtNs}
 	switch {
 	case p.Policy != nil:
 		if p.Undo || p.Policy.Tenant != a.Tenant || len(p.Policy.Sealed) == 0 || len(p.Policy.Sealed) > MaxPolicy || len(p.Policy.Sum) != sha256.Size {
@@ -238,7 +238,7 @@ func (a *applier) activatePolicy(s *command.Standing, next *command.Proposal, ap
 }
 
 func (a *applier) savePolicyStatus(kind string, s *command.Standing) error {
-	s.Revision = a.entry.Index
+	s.Revision = a.serial(a.Tenant)
 	return a.store(policyStatuses, key(a.Tenant, kind), s)
 }
 

@@ -36,7 +36,8 @@ type restoreMerger struct {
 // MergeNewest completes a point-in-time restore by copying what must not be rolled back from the cluster's
 // newest state. Erasures stay, and the keys are the newest ones. A credential works only if it is valid in
 // both states, and a legal hold applies if it is in either. The audit logs, the index and the time are the
-// newest ones. MergeNewest returns what was not undone, and what was lost that the operator may need.
+// newest ones. MergeNewest returns what was not undone, and what was lost that the operator may need. It removes
+// unfinished imports from both states.
 func (s *State) MergeNewest(newest *State) ([]RestoreNote, error) {
 	r := restoreReport{}
 	if err := s.mergeNewest(newest, r); err != nil {
@@ -63,6 +64,9 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	if then.Cluster != now.Cluster || newest.index < s.index {
 		return fmt.Errorf("%w: entry %d of cluster %s is not an ancestor of entry %d of cluster %s", ErrUnusable, s.index,
 			then.Cluster, newest.index, now.Cluster)
+	}
+	if err := h.dropImports(newest); err != nil {
+		return s.fail(err)
 	}
 	if err := h.checkSameHistory(); err != nil {
 		return err

@@ -55,6 +55,7 @@ const (
 	webhookRemoved
 	webhookGone
 	tenantKept
+	importDropped
 	retentionKept
 	retentionGone
 	listKept
@@ -98,6 +99,7 @@ var reportKinds = [...]struct{ name, rest string }{
 	webhookRemoved:   {name: "webhook_removed"},
 	webhookGone:      {name: "webhook_gone"},
 	tenantKept:       {name: "tenant_kept"},
+	importDropped:    {name: "import_dropped"},
 	retentionKept:    {name: "retention_kept"},
 	retentionGone:    {name: "retention_gone"},
 	listKept:         {name: "list_kept"},

@@ -80,7 +80,7 @@ func inherit(t testing.TB, s, newest *state.State) []state.RestoreNote {
 		if maps.Equal(before[name], after[name]) || known && kinds == "" {
 			continue
 		}
-		kinds += " tenant_deleted" // it may have had rows anywhere
+		kinds += " tenant_deleted import_dropped" // it may have had rows anywhere
 		if !slices.ContainsFunc(report, func(n state.RestoreNote) bool { return slices.Contains(strings.Fields(kinds), n.Kind) }) {
 			t.Errorf("Inherit changed %s and reported none of %q", name, kinds)
 		}

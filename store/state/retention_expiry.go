@@ -233,6 +233,9 @@ func (a *applier) scheduleRetention() error {
 	var all []string
 	a.scan(retentions, nil, nil, func(k, _ []byte) bool { all = append(all, string(k)); return true })
 	for _, tenant := range all {
+		if isImporting(a, tenant) {
+			continue
+		}
 		if err := a.runTask(task{retentions, key(tenant)}, func() error { return a.scheduleTenantRetention(tenant) }); err != nil {
 			return err
 		}
@@ -281,7 +284,7 @@ func eachRetentionCandidate(r scanner, tenant string, is *command.Retention, ns 
 // hasRetentionCandidate reports whether scheduleRetention has work to do at time ns.
 func hasRetentionCandidate(r scanner, ns int64) (is bool) {
 	r.scan(retentions, nil, nil, func(k, _ []byte) bool {
-		if t, err := load[command.Retention](r, retentions, k); err == nil && !(task{retentions, k}).isParked(r, ns) {
+		if t, err := load[command.Retention](r, retentions, k); err == nil && !(task{retentions, k}).isParked(r, ns) && !isImporting(r, string(k)) {
 			err = eachRetentionCandidate(r, string(k), t, ns, func(*command.Subject) bool { is = true; return false })
 			is = is && err == nil
 		}

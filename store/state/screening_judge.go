@@ -135,7 +135,7 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same boo
 		return err
 	}
 	old := prevailing(all, r.List, r.Entry)
-	j := &command.Judgement{Sum: r.Sum, Same: same, By: a.Actor, AtNs: a.ProposedAtNs, Category: r.Category, Pep: r.Pep, Index: a.entry.Index}
+	j := &command.Judgement{Sum: r.Sum, Same: same, By: a.Actor, AtNs: a.ProposedAtNs, Category: r.Category, Pep: r.Pep, Index: a.serial(a.Tenant)}
 	switch {
 	case same && old.GetSame() && bytes.Equal(old.Sum, r.Sum) && old.Category == r.Category && old.Index != 0:
 		r.Kind, j.Index, j.AcceptedIn = RecordTrueMatch, old.Index, old.AcceptedIn // confirmed again, which drops a proposed reversal

@@ -40,7 +40,7 @@ func (a *applier) appendRecord(r *command.ScreeningRecord) error {
 	if live, err := a.isLiveSubject(r.Subject); err != nil || !live { // an incremental erasure has yet to reach the session
 		return err
 	}
-	if r.Index = a.entry.Index; r.AtNs == 0 {
+	if r.Index = a.serial(a.Tenant); r.AtNs == 0 {
 		r.By, r.AtNs = a.Actor, a.ProposedAtNs
 	}
 	for n := uint64(0); ; n++ {

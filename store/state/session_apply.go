@@ -131,7 +131,7 @@ func (a *applier) loadSession(id string) (*command.Session, error) {
 func isCollecting(s *command.Session) bool { return s.State == Created || s.State == Collecting }
 
 func (a *applier) saveSession(s *command.Session) error {
-	s.Revision = a.entry.Index
+	s.Revision = a.serial(s.Tenant)
 	if !isCollecting(s) {
 		dropRunningChallenge(s)
 	}

@@ -228,6 +228,7 @@ func (s *State) load() (err error) {
 		}
 		s.index, s.term = binary.BigEndian.Uint64(a), binary.BigEndian.Uint64(a[8:])
 		copy(s.hash[:], a[16:])
+		s.setSegmentHome(r)
 		s.latest.Store(&StateHash{s.index, s.hash})
 		return nil
 	})
@@ -412,6 +413,9 @@ func (s *State) applyEntry(e Entry) (*command.Answer, error) {
 		return nil, err
 	}
 	killpoint.At(killpoint.Applying)
+	if c.Type == command.Type_FOUND {
+		s.setSegmentHome(s.rows)
+	}
 	before := s.index
 	s.index, s.term, s.hash = e.Index, e.Term, hash
 	s.version.Store(metaUint64(a, metaVersion))

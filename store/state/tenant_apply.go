@@ -86,7 +86,7 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) { // the id must also be a valid log name
 		return refuse(Malformed)
 	}
-	if t.Id == audit.System || a.get(tenants, key(t.Id)) != nil {
+	if t.Id == audit.System || a.get(tenants, key(t.Id)) != nil || isImporting(a, t.Id) {
 		return refuse(Exists)
 	}
 	if err := a.store(tenants, key(t.Id), t); err != nil {

@@ -83,7 +83,7 @@ func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error
 	a.del(quotas, key(t.Id))     // it reserves workers
 	a.answer.Id = t.Id           // notifies the galleries on all nodes
 	return a.store(tenants, key(t.Id),
-		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d})
+		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d, Imported: t.Imported})
 }
 
 // isTenantDeleted reports whether a tenant's row is a tombstone. The next use of a damaged row reports the damage.
@@ -192,6 +192,9 @@ const rowsPerBlob = 4
 // the key from. It returns where to go on, or "" at the end.
 func (a *applier) purgeTenantRows(tenant, name string, from []byte) (string, []byte, error) {
 	order := purgeOrder()
+	if isImporting(a, tenant) {
+		order = importPurgeOrder()
+	}
 	first := slices.IndexFunc(order, func(t table) bool { return t.name() == name })
 	if first < 0 {
 		return "", nil, corruptRowError(tenants, key(tenant), ErrNotFound)

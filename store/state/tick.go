@@ -43,6 +43,7 @@ func tickStages() []tickStage {
 		{"erasures", (*applier).finishErasures, hasErasuresToFinalise},
 		{"repair", (*applier).repairSessions, func(v *View, _ int64) bool { return isRepairPending(v) }},
 		{"templates", (*applier).sweepTemplates, isSweeping},
+		{"imports", (*applier).purgeAbandonedImports, hasImportToPurge},
 		{"markers", (*applier).dropStaleParkMarkers, nil},
 		{"anchors", (*applier).anchorLogs, nil},
 	}

@@ -22,7 +22,7 @@ func (a *applier) backfill(t table, mark []byte, look func(k []byte) (changed bo
 			return true
 		}
 		var changed bool
-		if !isTenantDeleted(a, firstPart(k)) {
+		if !isTenantDormant(a, firstPart(k)) {
 			_, err = a.runIsolated(task{t, k}, func() (err error) { changed, err = look(k); return err })
 		}
 		if err != nil {

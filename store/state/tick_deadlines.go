@@ -32,14 +32,14 @@ func purgeDeadlineKey(s *command.Session) []byte {
 	return deadlineKey(s.FinishedNs+int64(EvidenceAfterExpiry), deadlinePurge, s)
 }
 
-// dueDeadlines returns the keys of up to limit deadlines that are due and not parked.
+// dueDeadlines returns the keys of up to limit deadlines that are due, not parked, and not of an unfinished import.
 func dueDeadlines(r scanner, ns int64, limit int) (all [][]byte) {
 	now := uint64Key(uint64(max(0, ns)))
 	r.scan(deadlines, nil, nil, func(k, _ []byte) bool {
 		if len(k) < 8 || string(k[:8]) > now {
 			return false
 		}
-		if !(task{deadlines, k}).isParked(r, ns) {
+		if !(task{deadlines, k}).isParked(r, ns) && !isImporting(r, rowTenant(deadlines, k, nil)) {
 			all = append(all, bytes.Clone(k))
 		}
 		return len(all) < limit

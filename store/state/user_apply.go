@@ -82,7 +82,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	if err := a.recordIssuers(old, u); err != nil {
 		return err
 	}
-	u.Revision = a.entry.Index
+	u.Revision = a.serial(a.Tenant)
 	a.answer.Id = u.Id
 	return a.store(users, k, u)
 }

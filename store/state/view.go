@@ -70,7 +70,7 @@ func (v *View) ClientByCertificate(hash [32]byte) (*command.Client, error) {
 
 func (v *View) clientByCredential(kind string, hash [32]byte) (*command.Client, error) {
 	k := v.get(credentials, key(kind, string(hash[:])))
-	if k == nil || isTenantDeleted(v, firstPart(k)) {
+	if k == nil || isTenantDormant(v, firstPart(k)) {
 		return nil, ErrNotFound
 	}
 	return load[command.Client](v, clients, k)
@@ -163,7 +163,7 @@ func (v *View) sessionsInTable(t table) ([]*command.Session, error) {
 	var err error
 	v.scan(t, nil, nil, func(k, _ []byte) bool {
 		at := splitKey(k, 2)
-		if isTenantDeleted(v, at[0]) {
+		if isTenantDormant(v, at[0]) {
 			return true
 		}
 		var s *command.Session

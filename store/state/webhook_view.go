@@ -15,6 +15,9 @@ func (v *View) Webhooks(tenant string) ([]*command.Webhook, error) {
 	var all []*command.Webhook
 	var err error
 	v.scan(webhooks, prefix, nil, func(k, _ []byte) bool {
+		if isImporting(v, firstPart(k)) {
+			return true
+		}
 		var w *command.Webhook
 		if w, err = load[command.Webhook](v, webhooks, k); err == nil {
 			all = append(all, w)

@@ -45,6 +45,8 @@ var actions = map[command.Type]string{
 	command.Type_END_MONITORING:    "monitoring.end",
 	command.Type_CHANGE_POLICY:     "rules.activate", command.Type_SETTLE_POLICY: "rules.approve", command.Type_SET_QUOTA: "tenant.change",
 	command.Type_CANCEL_SESSION: "session.cancel", command.Type_UNLOCK_SUBJECT: "subject.unlock",
+	command.Type_BEGIN_IMPORT: "tenant.import.begin", command.Type_FINISH_IMPORT: "tenant.import",
+	command.Type_ABANDON_IMPORT: "tenant.import.abandon",
 	command.Type_SET_BRANCH:     "client.branch",
 	command.Type_SET_TARIFF:     "config.tariff",
 	command.Type_SUSPEND_TENANT: "tenant.suspend", command.Type_REQUEST_TENANT_ACTION: "tenant.request",

@@ -8,6 +8,7 @@ package staff
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -102,6 +103,7 @@ func (s *Service) tenant(id string) (*command.Tenant, error) {
 			return err
 		}
 		all, err := v.Tenants()
+		all = slices.DeleteFunc(all, func(t *command.Tenant) bool { return t.Imported != nil }) // its id may be older
 		if err == nil && len(all) == 0 {
 			err = state.ErrNotFound
 		}

@@ -26,6 +26,7 @@ const (
 	NotASpecimen    Kind = "not-a-specimen"
 	NotAChip        Kind = "not-a-chip"
 	NotAList        Kind = "not-a-list"
+	NotAnExport     Kind = "not-an-export"
 	NotAPack        Kind = "not-a-pack"
 	NotACertificate Kind = "not-a-certificate"
 	TooLarge        Kind = "too-large"
@@ -97,6 +98,7 @@ var kinds = map[Kind]struct {
 	NotAChip: {422, "The chip data cannot be used", "send EF.SOD, DG1, DG2 and any other data groups in one request, each exactly as it was read"},
 	NotAList: {422, "The file cannot be used as a screening list",
 		"send all files of the list as they were published, or a CSV file as /v1/openapi.yaml describes it"},
+	NotAnExport:     {422, "The export cannot be imported", "check the file with 'gatehouse tenant inspect'"},
 	NotAPack:        {422, "The model pack cannot be used", "send a pack file made by 'gatehouse models build' and calibrated by 'gatehouse models eval'"},
 	NotACertificate: {422, "The file cannot be used for the trust store", "send a master list, a certificate or a CRL as it was published"},
 	TooLarge:        {413, "The request is too large", "send a smaller request"},

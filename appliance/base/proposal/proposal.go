@@ -259,6 +259,8 @@ func Refusal(r state.Refusal) error {
 			"the case has had too many reopenings or retake requests").WithAdvice("begin a new session for the person")
 	case state.NoUser:
 		return problem.New(problem.NotFound, "the user does not exist")
+	case state.ImportUnfinished:
+		return problem.New(problem.ClusterState, "a tenant is being imported").WithAdvice("finish or abandon what 'gatehouse tenant imports' lists")
 	case state.NameTaken:
 		return problem.New(problem.Exists, "another user has this name")
 	case state.UserChanged:

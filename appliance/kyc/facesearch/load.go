@@ -98,7 +98,7 @@ func (o *snapshotFiles) close() {
 
 func (k *Manager) openSnapshots(id string, slot int) (_ *snapshotFiles, err error) {
 	var now uint64
-	if err := k.State.View(func(v *state.View) error { now = v.Index(); return nil }); err != nil {
+	if err := k.State.View(func(v *state.View) (err error) { now, err = v.Serial(id); return err }); err != nil {
 		return nil, err
 	}
 	of, err := k.tenantKey(id)

@@ -15,6 +15,7 @@ import (
 
 	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/engine/gallery"
+	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -272,10 +273,23 @@ func (k *Manager) Run(ctx context.Context) {
 		if k.Keys.Sealed() {
 			continue
 		}
+		k.adoptImported()
 		for _, t := range k.loadedTenants() {
 			if err := k.maintain(ctx, t); err != nil && ctx.Err() == nil && !isDropped(err) && !errors.Is(err, modelset.ErrNotLoaded) {
 				k.Log.Warn("maintenance of a gallery failed", "tenant", t.id, "error", err)
 			}
+		}
+	}
+}
+
+// adoptImported lets Run fill the galleries of the tenants that were imported since the load, so that their first search
+// need not. That search reports any error.
+func (k *Manager) adoptImported() {
+	var all []*command.Tenant
+	_ = k.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err })
+	for _, t := range all {
+		if t.Imported != nil {
+			_, _ = k.getTenant(t.Id)
 		}
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/index"
 	"gatehouse/store/audit/segment"
-	"gatehouse/store/state"
 )
 
 // anchorList lists the events in the system log that anchor one other log. They are ordered by sequence number,
@@ -36,6 +35,11 @@ func (l *Service) findAnchors(ctx context.Context, name string, size int64) (*an
 		return nil, err
 	}
 	a := &anchorList{service: l}
+	if isImported(name) { // this cluster has anchored only its end
+		a.seqs = []int64{h.AnchorSeq}
+		a.system, err = l.LogNameInEpoch(audit.System, int64(h.AnchorEpoch))
+		return a, err
+	}
 	if a.system, err = l.LogNameInEpoch(audit.System, epoch); err != nil {
 		return nil, err
 	}
@@ -47,8 +51,12 @@ func (l *Service) findAnchors(ctx context.Context, name string, size int64) (*an
 	if err != nil {
 		return nil, damagedError(err, system.Origin)
 	}
-	for before := int64(1); before < epoch; before++ { // exclude the anchors of closed logs
-		other, err := l.State.Log(state.EpochLogName(tenant, uint64(before))).Head()
+	closed, err := l.earlierLogs(tenant, uint64(epoch))
+	if err != nil {
+		return nil, err
+	}
+	for _, log := range closed { // exclude their anchors
+		other, err := l.State.Log(log).Head()
 		if err != nil {
 			return nil, err
 		}

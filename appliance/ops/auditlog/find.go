@@ -26,7 +26,6 @@ const (
 // eventFinder looks up events by index terms. Its indexes are derived from the logs and rebuilt if missing or
 // damaged. Callers must verify an event before they show it.
 type eventFinder struct {
-	dir   string
 	state *state.State
 
 	mu    sync.Mutex
@@ -41,8 +40,8 @@ type cachedIndex struct {
 	index *index.Index
 }
 
-func newEventFinder(dir string, s *state.State) *eventFinder {
-	return &eventFinder{dir: dir, state: s, files: map[string]*list.Element{}, tails: map[string]*tailIndex{}}
+func newEventFinder(s *state.State) *eventFinder {
+	return &eventFinder{state: s, files: map[string]*list.Element{}, tails: map[string]*tailIndex{}}
 }
 
 // indexedSegment is one segment of a log, sealed or still growing, with its index.
@@ -68,12 +67,12 @@ func (p *indexedSegment) find(ctx context.Context, terms []index.Term, from, to 
 
 // openSegment opens the index of a full segment, and rebuilds it if it is missing or damaged.
 func (f *eventFinder) openSegment(ctx context.Context, log, origin string, n int64) (*indexedSegment, error) {
-	_, folder, epoch, err := audit.ParseOrigin(origin)
+	beside, err := f.state.SegmentPath(origin, n)
 	if err != nil {
 		return nil, err
 	}
 	p := &indexedSegment{finder: f, log: log, origin: origin, from: n << segment.Height, to: (n + 1) << segment.Height,
-		file: filepath.Join(f.dir, folder, fmt.Sprintf("e%d", epoch), fmt.Sprintf("%08d.index", n))}
+		file: filepath.Join(filepath.Dir(beside), fmt.Sprintf("%08d.index", n))}
 	f.mu.Lock()
 	if e := f.files[p.file]; e != nil {
 		f.lru.MoveToFront(e)

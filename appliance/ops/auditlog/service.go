@@ -71,7 +71,7 @@ func Open(c Config) (*Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Service{Config: c, signer: signer, finder: newEventFinder(c.Dir, c.State)}
+	l := &Service{Config: c, signer: signer, finder: newEventFinder(c.State)}
 	return l, l.Check()
 }
 

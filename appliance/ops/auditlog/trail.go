@@ -28,18 +28,19 @@ type Event struct {
 }
 
 // Trails returns the events that match any of the queries, for each epoch that has some, oldest first. A restore
-// starts a new epoch, so a person's history can span several. Trails neither waits for the cluster nor records
+// or an import starts a new epoch, so a person's history can span several. Trails neither waits for the cluster nor records
 // the access: the caller must have done both.
 func (l *Service) Trails(ctx context.Context, log string, queries ...Query) (all []*Trail, err error) {
 	var present uint64
 	if err := l.State.View(func(v *state.View) error { present = v.Epoch(); return nil }); err != nil {
 		return nil, err
 	}
-	for epoch := uint64(1); epoch <= present; epoch++ {
-		t := &Trail{Epoch: int64(epoch), log: log}
-		if epoch < present {
-			t.log = state.EpochLogName(log, epoch)
-		}
+	earlier, err := l.earlierLogs(log, present)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range append(earlier, log) {
+		t := &Trail{log: name}
 		if err := l.fillTrail(ctx, t, queries); err != nil {
 			return nil, damagedError(err, t.Origin)
 		}
@@ -57,6 +58,9 @@ func (l *Service) fillTrail(ctx context.Context, t *Trail, queries []Query) erro
 		return err
 	}
 	t.Origin, t.Size = h.Origin, h.Size
+	if _, _, t.Epoch, err = audit.ParseOrigin(h.Origin); err != nil {
+		return err
+	}
 	root, err := audit.Root(h.Size, log)
 	if err != nil {
 		return err

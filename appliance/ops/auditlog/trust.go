@@ -50,6 +50,9 @@ func (l *Service) TrustPolicy(ctx context.Context, tenant string) (string, error
 	if err := l.pinClosedEpochs(ctx, tenant, &p); err != nil {
 		return "", err
 	}
+	if err := l.pinImportedLogs(ctx, tenant, &p); err != nil {
+		return "", err
+	}
 	nodes, err := l.witnessLines()
 	if err != nil {
 		return "", err

@@ -34,7 +34,7 @@ import (
 
 const (
 	maxRing       = 64 << 20 // the limit of store/keys
-	maxRequest    = 1 << 10
+	maxRequest    = 16 << 10 // the largest holds an imported tenant's wrapped keys
 	sendTimeout   = 20 * time.Second
 	changeTimeout = time.Minute
 	// stragglerWait is how long the leader waits for the remaining members once one has stored a change. They
@@ -221,7 +221,10 @@ func (c *Distributor) callMember(ctx context.Context, node, method, path string,
 type changeRequest struct {
 	Tenant string `json:"tenant,omitempty"` // create this tenant's keys
 	Rotate bool   `json:"rotate,omitempty"` // rotate the signing key
-	Retire uint32 `json:"retire,omitempty"` // retire this signing key
+	// Import asks for the erasure keys of a tenant that is being imported. Wrapped is its key.
+	Import  string `json:"import,omitempty"`
+	Wrapped []byte `json:"wrapped,omitempty"`
+	Retire  uint32 `json:"retire,omitempty"` // retire this signing key
 }
 
 // changeResult is the leader's response to a changeRequest.
@@ -282,6 +285,8 @@ func (c *Distributor) applyRequest(ctx context.Context, r changeRequest) (out ch
 		switch {
 		case r.Tenant != "":
 			out.Wrapped, next, err = c.Keys.PrepareTenant(r.Tenant)
+		case r.Import != "":
+			next, err = c.prepareImport(r.Import, r.Wrapped)
 		case r.Rotate:
 			out.Old, out.Fresh, next, err = c.Keys.PrepareSigningKeyRotation(c.Now())
 		default:

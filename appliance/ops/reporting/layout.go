@@ -37,7 +37,7 @@ func trailBlocks(all []Epoch, show func(Event) bool) []document.Block {
 		"report, whose own event is included. The report itself is not signed.")}
 	for _, epoch := range all {
 		if len(all) > 1 {
-			blocks = append(blocks, document.Heading(fmt.Sprintf("Epoch %d of the log", epoch.Epoch)))
+			blocks = append(blocks, document.Heading(epochHeading(epoch, all[len(all)-1])))
 		}
 		t := table("", "Number", "Time", "Event")
 		t.Columns[0].Numeric = true

@@ -2,6 +2,7 @@ package reporting
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -33,6 +34,15 @@ type Event struct {
 	Session string       `json:"session,omitempty"`
 	// Hash is the leaf's hash in the log's tree (RFC 6962), in base64.
 	Hash string `json:"leaf_hash"`
+}
+
+// epochHeading names an epoch of a trail, with its cluster if the tenant was imported from there.
+func epochHeading(e, last Epoch) string {
+	cluster, _, _ := strings.Cut(e.Origin, "/")
+	if strings.HasPrefix(last.Origin, cluster+"/") {
+		return fmt.Sprintf("Epoch %d of the log", e.Epoch)
+	}
+	return fmt.Sprintf("Epoch %d of the log in cluster %s", e.Epoch, cluster)
 }
 
 // kycTrail returns the events behind a KYC report, and own, which records the report itself. It leaves out other

@@ -29,13 +29,14 @@ func NewSweeper(s *state.State, blobs *blob.Store) *Sweeper {
 	return &Sweeper{state: s, blobs: blobs, orphans: map[string]int64{}}
 }
 
-// Sweep walks all blobs, and removes those that an earlier sweep found orphaned at least orphanGrace ago.
+// Sweep walks all blobs, and removes those that an earlier sweep found orphaned at least orphanGrace ago. While a
+// tenant is being imported it removes none, because the import names its blobs only after it has received them all.
 func (s *Sweeper) Sweep(ctx context.Context) error {
 	seen := map[string]bool{}
 	err := s.blobs.Walk(ctx, func(name string, _ int64) error {
 		var named bool
 		var now int64
-		if err := s.state.View(func(v *state.View) error { named, now = v.HasBlob(name), v.Time(); return nil }); err != nil {
+		if err := s.state.View(func(v *state.View) error { named, now = v.HasBlob(name) || v.HasImports(), v.Time(); return nil }); err != nil {
 			return err
 		}
 		if named {

@@ -159,6 +159,7 @@ func TestOtherTenant(t *testing.T) {
 	tried := 0
 	for _, r := range appliancetest.Routes() {
 		if !strings.Contains(r.Path, "{") || r.Operation == "removeSlot" || r.Operation == "getAuditProof" ||
+			strings.HasPrefix(r.Path, "/v1/tenant-imports/") ||
 			strings.Contains(r.Path, "{member}") || r.Operation == "setQuota" {
 			continue // no object of a tenant; a log is always the caller's own
 		}

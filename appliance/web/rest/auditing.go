@@ -29,10 +29,8 @@ func (s *Server) SearchAudit(w http.ResponseWriter, r *http.Request, params api.
 		if err != nil {
 			return err
 		}
-		if in.Epoch != nil {
-			if log, err = s.AuditLog.LogNameInEpoch(log, *in.Epoch); err != nil {
-				return err
-			}
+		if log, err = s.AuditLog.SelectEpoch(log, derefString(in.Cluster), in.Epoch); err != nil {
+			return err
 		}
 		q, err := parseAuditQuery(&in)
 		if err != nil {
@@ -145,10 +143,8 @@ func (s *Server) ExportAudit(w http.ResponseWriter, r *http.Request, params api.
 		if err != nil {
 			return err
 		}
-		if in.Epoch != nil {
-			if log, err = s.AuditLog.LogNameInEpoch(log, *in.Epoch); err != nil {
-				return err
-			}
+		if log, err = s.AuditLog.SelectEpoch(log, derefString(in.Cluster), in.Epoch); err != nil {
+			return err
 		}
 		want, err := parseAuditRange(&in)
 		if err != nil {

@@ -63,10 +63,8 @@ func (s *Server) ListAuditEvents(w http.ResponseWriter, r *http.Request, params 
 				return problem.New(problem.BadValue, "from must be a sequence number, or -1 to -1000 to count from the end").WithField("from")
 			}
 		}
-		if params.Epoch != nil {
-			if log, err = s.AuditLog.LogNameInEpoch(log, *params.Epoch); err != nil {
-				return err
-			}
+		if log, err = s.AuditLog.SelectEpoch(log, derefString(params.Cluster), params.Epoch); err != nil {
+			return err
 		}
 		page, err := s.AuditLog.Events(r.Context(), c, log, from, n)
 		if err != nil {

@@ -24,6 +24,7 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
+	"gatehouse/appliance/ops/tenantimport"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
 	"gatehouse/engine/picture"
@@ -58,6 +59,7 @@ type Config struct {
 	kyc.Services
 	Admin    *admin.Service
 	AuditLog *auditlog.Service
+	Imports  *tenantimport.Service
 	Webhooks *webhook.Notifier
 	Staff    *staff.Service
 	Tokens   *accesstoken.Service

@@ -85,7 +85,7 @@ func (c *verifier) checkEpoch() bool {
 }
 
 // isClosed reports whether the log is known to continue in a later epoch, because a later epoch was verified
-// or has anchored this log. If so, the system log is neither compared with the auditor's state nor stored in
+// or has anchored this log, or in another cluster. If so, the system log is neither compared with the auditor's state nor stored in
 // it, since the state may hold either epoch.
 func (c *verifier) isClosed() bool {
 	if c.ended != nil || c.m.System == nil {
@@ -93,7 +93,18 @@ func (c *verifier) isClosed() bool {
 	}
 	_, _, own, _ := audit.ParseOrigin(c.m.Origin)
 	_, _, anchored, _ := audit.ParseOrigin(c.m.System.Origin)
-	return anchored > own
+	return anchored > own || c.importer() != ""
+}
+
+// importer returns the cluster that has anchored the log, if that is not the cluster that wrote it.
+func (c *verifier) importer() string {
+	if c.m.System == nil {
+		return ""
+	}
+	if cluster, _, _, _ := audit.ParseOrigin(c.m.System.Origin); cluster != c.m.Cluster {
+		return cluster
+	}
+	return ""
 }
 
 // compareEpochs compares the verified log with what another epoch records about it. It runs last, because

@@ -64,6 +64,10 @@ func (c *verifier) checkHeads() error {
 		c.checkContinuity(m.Origin, m.From, c.start, m.To, c.end)
 	}
 	c.v.Closed = c.isClosed()
+	if cluster := c.importer(); cluster != "" {
+		c.addNote("the cluster %s has imported %s and made this bundle: the first event of the tenant's log there states where this log ended",
+			cluster, c.m.Origin)
+	}
 	if s := m.System; s != nil && !c.v.Closed {
 		c.checkContinuity(s.Origin, s.From, c.systemStart, s.To, c.systemEnd)
 	}

@@ -103,11 +103,11 @@ func (m *manifest) validate() error {
 		return fmt.Errorf("%w: %s", errFormat, wrong)
 	}
 	if s := m.System; s != nil {
-		c, t, _, err := audit.ParseOrigin(s.Origin)
+		_, t, _, err := audit.ParseOrigin(s.Origin) // of another cluster, if that has imported the log
 		if err != nil {
 			return err
 		}
-		if c != cluster || t != audit.System || s.From < 0 || s.To < s.From || s.To > audit.MaxSize || (s.From > 0) != (m.From > 0) {
+		if t != audit.System || s.From < 0 || s.To < s.From || s.To > audit.MaxSize || (s.From > 0) != (m.From > 0) {
 			return fmt.Errorf("%w: the range of %.200s from %d to %d does not match the bundle", errFormat, s.Origin, s.From, s.To)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -27,9 +28,11 @@ const (
 	maxCache = 32 << 20
 )
 
-// Store holds a node's segments as DIR/<log>/e<epoch>/<n>.seg. It is safe for concurrent use.
+// Store holds a node's segments as DIR/<log>/e<epoch>/<n>.seg, and those of a log that another cluster wrote as
+// DIR/<log>/e<epoch>@<cluster>/<n>.seg. It is safe for concurrent use.
 type Store struct {
 	dir      string
+	home     atomic.Pointer[string] // the node's cluster; nil: every log is its own
 	maxOpen  int
 	files    fileSystem
 	decoder  func() (*zstd.Decoder, error)
@@ -73,14 +76,21 @@ func OpenStore(dir string) *Store {
 	}
 }
 
+// SetHome names the node's own cluster.
+func (s *Store) SetHome(cluster string) { s.home.Store(&cluster) }
+
 // Path returns the path of segment n of a log, whether or not it exists.
 func (s *Store) Path(origin string, n int64) (string, error) {
 	id := segmentID{origin: origin, n: n}
 	if err := id.validate(); err != nil {
 		return "", err
 	}
-	_, tenant, epoch, err := audit.ParseOrigin(origin)
-	return filepath.Join(s.dir, tenant, fmt.Sprintf("e%d", epoch), fmt.Sprintf("%08d.seg", n)), err
+	cluster, tenant, epoch, err := audit.ParseOrigin(origin)
+	folder := fmt.Sprintf("e%d", epoch)
+	if home := s.home.Load(); home != nil && *home != cluster {
+		folder += "@" + cluster
+	}
+	return filepath.Join(s.dir, tenant, folder, fmt.Sprintf("%08d.seg", n)), err
 }
 
 // Write writes segment n of a log like the function Write. It keeps an intact file, replaces a damaged one,

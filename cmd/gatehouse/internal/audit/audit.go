@@ -40,6 +40,7 @@ Example:
 				fs.BoolVar(&t.follow, "follow", false, "keep printing new events")
 				t.log = defineLogFlag(fs)
 				defineEpoch(fs, &t.epoch)
+				defineCluster(fs, &t.cluster)
 				return t.run
 			},
 		},
@@ -159,6 +160,10 @@ func defineEpoch(fs *flag.FlagSet, epoch *int) {
 	fs.IntVar(epoch, "epoch", 0, "show the log of epoch `N`, closed by 'data recover', instead of the current one")
 }
 
+func defineCluster(fs *flag.FlagSet, cluster *string) {
+	fs.StringVar(cluster, "cluster", "", "use the log that an imported tenant had in the cluster with this `ID`")
+}
+
 func checkLogFlag(log string) error {
 	if !api.Log(log).Valid() {
 		return fmt.Errorf("%w: --log must be tenant or system, not %q", cli.ErrUsage, log)
@@ -171,10 +176,11 @@ func defineTrustFlag(fs *flag.FlagSet) *string {
 }
 
 type tailFlags struct {
-	from   int64
-	epoch  int
-	follow bool
-	log    *string
+	from    int64
+	epoch   int
+	cluster string
+	follow  bool
+	log     *string
 }
 
 // followInterval is how often --follow polls the log. Each poll is itself logged as an event.
@@ -198,7 +204,7 @@ func (t *tailFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	}
 	c.JSONL = c.JSON
 	for from := t.from; ; {
-		page, err := n.ClosedEvents(ctx, api.Log(*t.log), t.epoch, from, 0)
+		page, err := n.ImportedEvents(ctx, api.Log(*t.log), t.cluster, t.epoch, from, 0)
 		if ctx.Err() != nil {
 			return nil // the normal way to end --follow
 		}
@@ -222,7 +228,7 @@ func (t *tailFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 
 // fetchAll returns the events from t.from to the end of the log at the time of the first request.
 func (t *tailFlags) fetchAll(ctx context.Context, n *client.Client) (*api.AuditEvents, error) {
-	all, err := n.ClosedEvents(ctx, api.Log(*t.log), t.epoch, t.from, 0)
+	all, err := n.ImportedEvents(ctx, api.Log(*t.log), t.cluster, t.epoch, t.from, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -232,7 +238,7 @@ func (t *tailFlags) fetchAll(ctx context.Context, n *client.Client) (*api.AuditE
 			all.Next = nil
 			return all, nil
 		}
-		if page, err = n.ClosedEvents(ctx, api.Log(*t.log), t.epoch, next, 0); err != nil {
+		if page, err = n.ImportedEvents(ctx, api.Log(*t.log), t.cluster, t.epoch, next, 0); err != nil {
 			return nil, err
 		}
 		all.Events = append(all.Events, page.Events...)

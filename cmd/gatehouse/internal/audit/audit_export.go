@@ -63,6 +63,7 @@ Example:
 			fs.BoolVar(&e.force, "force", false, "overwrite an existing file")
 			e.log = defineLogFlag(fs)
 			fs.IntVar(&e.epoch, "epoch", 0, "export the log of epoch `N`, closed by 'data recover', instead of the current one")
+			defineCluster(fs, &e.cluster)
 			return e.run
 		},
 	}
@@ -71,6 +72,7 @@ Example:
 type exportFlags struct {
 	tenant, from, to, nonce, recipient, purpose, out string
 	force                                            bool
+	cluster                                          string
 	epoch                                            int
 	log                                              *string
 }
@@ -126,6 +128,9 @@ func (e *exportFlags) auditRange() (part api.AuditRange, err error) {
 	if e.epoch != 0 {
 		epoch := int64(e.epoch)
 		part.Epoch = &epoch
+	}
+	if e.cluster != "" {
+		part.Cluster = &e.cluster
 	}
 	if e.nonce != "" {
 		part.Nonce = &e.nonce

@@ -44,6 +44,7 @@ Example:
 			fs.IntVar(&s.limit, "limit", 50, "print at most `N` events, up to 200")
 			s.log = defineLogFlag(fs)
 			defineEpoch(fs, &s.epoch)
+			defineCluster(fs, &s.cluster)
 			return s.run
 		},
 	}
@@ -52,7 +53,7 @@ Example:
 type auditSearchFlags struct {
 	session, subject, reference, actor, action, object string
 	after, before                                      *cli.OptionalTime
-	cursor                                             string
+	cursor, cluster                                    string
 	limit, epoch                                       int
 	log                                                *string
 }
@@ -71,7 +72,7 @@ func (s *auditSearchFlags) run(ctx context.Context, c *cli.Call, args []string) 
 		return &text
 	}
 	q := api.AuditQuery{Session: set(s.session), Subject: set(s.subject), Reference: set(s.reference), Actor: set(s.actor), Action: set(s.action),
-		Object: set(s.object), After: s.after.Time(), Before: s.before.Time(), Cursor: set(s.cursor), Limit: &s.limit}
+		Object: set(s.object), After: s.after.Time(), Before: s.before.Time(), Cursor: set(s.cursor), Limit: &s.limit, Cluster: set(s.cluster)}
 	log := api.Log(*s.log)
 	q.Log = &log
 	if s.epoch != 0 {

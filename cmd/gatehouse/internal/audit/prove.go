@@ -62,12 +62,27 @@ func loadTrustedKeys(ctx context.Context, n *client.Client, log api.Log, file st
 			return err != nil || (name == audit.System) != (log == api.LogSystem)
 		})
 	}
-	origins = latestEpochs(origins)
+	if origins = latestEpochs(origins); len(origins) > 1 { // the policy of an imported tenant also pins other clusters' logs
+		if key, err := n.AuditKey(ctx, log); err == nil {
+			if current, _, _ := strings.Cut(key, "+"); slices.Contains(origins, current) && isSameLog(origins) {
+				origins = []string{current}
+			}
+		}
+	}
 	if len(origins) != 1 {
 		return nil, &cli.InputError{File: file,
 			Err: fmt.Errorf("the file has keys for %d logs that could be meant: keep only the keys of one log", len(origins))}
 	}
 	return &trustedKeys{p, origins[0], true}, nil
+}
+
+// isSameLog reports whether all origins name one tenant's log, in whichever cluster.
+func isSameLog(origins []string) bool {
+	_, first, _, _ := audit.ParseOrigin(origins[0])
+	return !slices.ContainsFunc(origins, func(origin string) bool {
+		_, tenant, _, _ := audit.ParseOrigin(origin)
+		return tenant != first
+	})
 }
 
 // latestEpochs returns origins with only the last epoch of each log.

@@ -1,0 +1,89 @@
+package tenantimport
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/store/blob"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+	"gatehouse/store/tenantfile"
+)
+
+// errOtherSpace means that the tenant's faces could not be compared with those that this cluster computes.
+var errOtherSpace = errors.New("another template space")
+
+func otherSpaceError(theirs, own string) error {
+	return problem.New(problem.ClusterState, "the tenant's face templates are of the model %.64q, and this cluster uses %q", theirs, own).
+		WithAdvice("migrate one of the clusters to the other's model pack first").WithCause(errOtherSpace)
+}
+
+// isInvalidFile reports whether sending the same file again would fail again.
+func isInvalidFile(err error) bool {
+	all := []error{tenantfile.ErrNotExport, tenantfile.ErrDamaged, tenantfile.ErrVersion, state.ErrNotImportable, blob.ErrMismatch, blob.ErrTooLarge,
+		errOtherSpace}
+	return slices.ContainsFunc(all, func(target error) bool { return errors.Is(err, target) })
+}
+
+// explain converts what is wrong with a file to a problem.
+func explain(err error) error {
+	var p *problem.Problem
+	switch {
+	case errors.As(err, &p):
+		return err
+	case errors.Is(err, tenantfile.ErrIncomplete):
+		return problem.New(problem.NotAnExport, "the export is cut off").WithAdvice("send the whole file to continue the import")
+	case isInvalidFile(err):
+		return problem.New(problem.NotAnExport, "%v", err)
+	}
+	return err
+}
+
+// scratchError keeps a failure of the scratch state from passing for one of the node's own state, which is fatal.
+func scratchError(err error) error {
+	if errors.Is(err, state.ErrUnusable) {
+		return problem.New(problem.DiskFull, "the node cannot write its scratch copy of the tenant's rows").
+			WithAdvice("make room in its data directory, and import the file again").WithCause(errors.New(err.Error()))
+	}
+	return err
+}
+
+// propose proposes a command of an import, and says what a refusal means for one.
+func (s *Service) propose(ctx context.Context, c access.Caller, t command.Type, payload proto.Message, events ...*command.Event) error {
+	a, err := s.Propose(ctx, c, t, payload, nil, events...)
+	return refusalError(state.Refusal(a.GetRefusal()), err)
+}
+
+// errStillUpgrading means that a scan of all sessions has yet to end, which the next TICKs see to.
+var errStillUpgrading = errors.New("a scan of all sessions is under way")
+
+func refusalError(r state.Refusal, otherwise error) error {
+	const abandon = "'gatehouse tenant import-abandon'"
+	switch r {
+	case state.Exists:
+		return problem.New(problem.Exists, "this cluster already has the tenant, or one of its pictures").WithAdvice("see 'gatehouse tenant list'")
+	case state.NameTaken:
+		return problem.New(problem.Exists, "another tenant has this name").WithField("name").WithAdvice("import it under another name, with --name")
+	case state.CredentialTaken:
+		return problem.New(problem.Exists, "another tenant has one of this tenant's API keys, certificates or ids, or its token issuer and audience").
+			WithAdvice("remove it from the other tenant and import the file again, or use " + abandon)
+	case state.OtherPackInUse:
+		return problem.New(problem.ClusterState, "this cluster is in a model migration").WithAdvice("retire the other model pack first")
+	case state.StillUpgrading:
+		return problem.New(problem.Busy, "this cluster is still converting the data of an earlier release").
+			WithAdvice("try again in a few minutes").WithCause(errStillUpgrading)
+	case state.OtherImport:
+		return problem.New(problem.Exists, "another import of this tenant is under way, or is being undone").
+			WithAdvice("continue it with its own file, or use " + abandon + " and wait until 'gatehouse tenant imports' no longer lists it")
+	case state.TooManyImports:
+		return problem.New(problem.ClusterState, "too many imports are unfinished").WithAdvice("finish one, or use " + abandon)
+	case state.NoImport:
+		return problem.New(problem.NotFound, "the tenant has no unfinished import").WithAdvice("see 'gatehouse tenant imports'")
+	}
+	return otherwise
+}

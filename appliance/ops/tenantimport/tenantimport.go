@@ -1,0 +1,168 @@
+// Package tenantimport brings a tenant that another cluster has exported into this one.
+//
+// An export is foreign input. Its rows are collected in a scratch state on the node that receives it, and enter the
+// Raft log only after the whole file has been verified and the rows have passed the state's Check. The tenant's key
+// enters it last, with the command that makes the tenant appear, so what an unfinished import leaves behind cannot be
+// decrypted in this cluster or in its backups.
+package tenantimport
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/cluster"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+	"gatehouse/store/tenantfile"
+)
+
+// maxName is the API's limit for the name of an organisation, in bytes.
+const maxName = 128
+
+// Config holds the dependencies of a Service.
+type Config struct {
+	*proposal.Proposer
+	Dir     string // holds the scratch states, and nothing else
+	Cluster interface{ Read(context.Context) error }
+	State   *state.State
+	Keys    *keys.Store
+	// Distributor gives the tenant of an unfinished import its erasure keys on all nodes.
+	Distributor interface {
+		ImportTenant(ctx context.Context, tenant string, wrapped []byte) error
+	}
+	// Blobs stores a blob's ciphertext on enough nodes.
+	Blobs interface {
+		Import(ctx context.Context, name string, r io.Reader, size int64) error
+	}
+	// TemplateSpace returns the model of the active pack's templates.
+	TemplateSpace func() (string, error)
+	// Tick advances the state's clock, which finishes the first scans of a new cluster.
+	Tick func(context.Context) error
+	Log  *slog.Logger
+}
+
+// Service imports tenants. It is safe for concurrent use.
+type Service struct{ Config }
+
+// Open returns a Service, after removing the scratch states that a crash has left.
+func Open(c Config) (*Service, error) { return &Service{c}, os.RemoveAll(c.Dir) }
+
+// Result describes a finished import.
+type Result struct {
+	Tenant   *command.Tenant
+	Manifest *tenantfile.Manifest
+	Summary  tenantfile.Summary
+}
+
+// Import imports the tenant with this id from the decrypted stream of its export. An empty name keeps the tenant's.
+// After an interruption the same file continues the import. A file that turns out to be invalid abandons it.
+func (s *Service) Import(ctx context.Context, c access.Caller, tenant, name string, plain io.Reader) (*Result, error) {
+	c.Tenant = "" // the commands are the cluster's
+	file, err := tenantfile.NewReader(plain)
+	if err != nil {
+		return nil, explain(err)
+	}
+	defer file.Secrets.Clear()
+	if name == "" {
+		name = file.Manifest.Name
+	}
+	if err := s.checkManifest(ctx, &file.Manifest, tenant, name); err != nil {
+		return nil, err
+	}
+	manifest, err := json.Marshal(file.Manifest)
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(manifest)
+	u := &upload{Service: s, caller: c, file: file, request: &command.BeginImport{Tenant: tenant, Name: name, Cluster: file.Manifest.Cluster, File: sum[:]}}
+	row, err := u.run(ctx)
+	if isInvalidFile(err) && u.attempt != nil && u.attempt.Rows == 0 {
+		if err := s.abandon(context.WithoutCancel(ctx), c, tenant, u.attempt.Attempt, "invalid_file"); err != nil {
+			s.Log.Warn("the import of an invalid export could not be abandoned", "tenant", tenant, "error", err)
+		}
+	}
+	if err != nil {
+		return nil, explain(err)
+	}
+	return &Result{row, &file.Manifest, file.Summary}, nil
+}
+
+// checkManifest refuses a file before its upload if that is bound to fail. The state checks the id and the name.
+func (s *Service) checkManifest(ctx context.Context, m *tenantfile.Manifest, tenant, name string) error {
+	switch {
+	case m.Tenant != tenant:
+		return problem.New(problem.BadValue, "the export holds the tenant %s", m.Tenant).WithField("tenant")
+	case strings.TrimSpace(name) == "" || len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+		return problem.New(problem.BadValue, "the tenant's name must be one line of at most %d bytes", maxName).WithField("name")
+	case m.CommandVersion > command.Version:
+		return explain(tenantfile.ErrVersion)
+	case m.MigrationStage != "":
+		return problem.New(problem.NotAnExport, "the tenant was exported during a model migration").
+			WithAdvice("retire the other model pack in the source cluster, and export the tenant again")
+	}
+	if err := s.Cluster.Read(ctx); err != nil {
+		return err
+	}
+	if err := s.State.View(func(v *state.View) error { return checkTarget(v, tenant) }); err != nil {
+		return err
+	}
+	if m.TemplateSpace == "" || m.Rows(templatesTable) == 0 { // each template is checked as it arrives
+		return nil
+	}
+	own, err := s.TemplateSpace()
+	if err == nil && own != m.TemplateSpace {
+		return otherSpaceError(m.TemplateSpace, own)
+	}
+	return err
+}
+
+func checkTarget(v *state.View, tenant string) error {
+	if !v.SupportsImport() {
+		return cluster.ErrVersion
+	}
+	switch t, err := v.TenantRecord(tenant); {
+	case errors.Is(err, state.ErrNotFound):
+		return nil
+	case err != nil:
+		return err
+	case t.Deletion != nil:
+		return problem.New(problem.Exists, "this cluster has deleted the tenant, and keeps its id for the audit log").
+			WithAdvice("import the export into another cluster")
+	}
+	return problem.New(problem.Exists, "this cluster already has the tenant").
+		WithAdvice("to catch up on later erasures, use 'gatehouse tenant apply-erasures'")
+}
+
+// Imports returns the imports that are unfinished, or whose rows are still being deleted.
+func (s *Service) Imports(ctx context.Context) (all []*command.TenantImport, err error) {
+	if err := s.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	err = s.State.View(func(v *state.View) (err error) { all, err = v.Imports(); return err })
+	return all, err
+}
+
+// Abandon ends a tenant's unfinished import, and deletes what it has added.
+func (s *Service) Abandon(ctx context.Context, c access.Caller, tenant string) error {
+	c.Tenant = ""
+	return s.abandon(ctx, c, tenant, 0, "")
+}
+
+func (s *Service) abandon(ctx context.Context, c access.Caller, tenant string, attempt uint64, reason string) error {
+	e := proposal.Event(c, audit.TenantImportAbandon, "tenant", tenant)
+	e.Reason = reason
+	return s.propose(ctx, c, command.Type_ABANDON_IMPORT, &command.AbandonImport{Tenant: tenant, Attempt: attempt}, e)
+}

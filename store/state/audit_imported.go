@@ -1,0 +1,96 @@
+package state
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// An imported tenant brings its audit logs along, closed and with the origins that they had. Their rows are named
+// <tenant>/e<epoch>@<cluster>, so that they never meet the rows of this cluster's epochs.
+
+// ImportedLogName returns the name of the log that another cluster wrote under origin, for Log and Head.
+func ImportedLogName(origin string) string {
+	cluster, tenant, epoch, _ := audit.ParseOrigin(origin) // an invalid origin gives a name that matches no row
+	return EpochLogName(tenant, uint64(epoch)) + "@" + cluster
+}
+
+// importedLogCluster returns the cluster that wrote a log, or "" if that is this cluster.
+func importedLogCluster(row string) string {
+	_, cluster, _ := strings.Cut(row, "@")
+	return cluster
+}
+
+func isImportedLog(row string) bool {
+	_, _, ok := parseLogRowName(row)
+	return ok && importedLogCluster(row) != ""
+}
+
+// importedLogNames returns the names of the logs that a tenant has brought along, the oldest first.
+func importedLogNames(t *command.Tenant) (names []string) {
+	for _, l := range t.GetImported().GetLogs() {
+		names = append(names, ImportedLogName(l.Origin))
+	}
+	return names
+}
+
+// ImportedLogs returns the logs that a tenant has brought from other clusters, the oldest first. The system log has none.
+func (v *View) ImportedLogs(log string) ([]*command.ImportedLog, error) {
+	t, err := loadOptional[command.Tenant](v, tenants, key(log))
+	return t.GetImported().GetLogs(), err
+}
+
+// continueImportedLogs anchors a tenant's imported logs in the system log, and makes the command's event say how the
+// last of them ended, as the first event of an epoch does.
+func (a *applier) continueImportedLogs(t *command.Tenant) error {
+	own, err := loadShared[command.Found](&a.tx, meta, metaFound)
+	if err != nil {
+		return err
+	}
+	for i, log := range importedLogNames(t) {
+		head, err := load[command.Head](a, heads, key(log))
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return err
+		}
+		if rowTenant(heads, key(log), nil) != t.Id || importedLogCluster(log) == own.Cluster || head.GetSize() == 0 || head.Size > audit.MaxSize ||
+			head.Anchored+head.Sealed != 0 {
+			return refuse(Malformed)
+		}
+		root, err := audit.Root(int64(head.Size), newRowHashes(a, log))
+		if err != nil {
+			return refuse(Malformed)
+		}
+		if err := a.anchorLog(t.Id, log, true, 0); err != nil {
+			return err
+		}
+		addFact(a.Events[0], "origin", t.Imported.Logs[i].Origin)
+		addFact(a.Events[0], "size", strconv.FormatUint(head.Size, 10))
+		addFact(a.Events[0], "root", root.String())
+	}
+	return nil
+}
+
+// isKnownLog reports whether the rows of a log are those of an epoch of this cluster, or of a log that its tenant lists.
+func (c *checker) isKnownLog(row string) bool {
+	log, epoch, ok := parseLogRowName(row)
+	if importedLogCluster(row) != "" {
+		return slices.Contains(importedLogNames(loadOrNil[command.Tenant](c, tenants, log)), row)
+	}
+	return ok && epoch <= metaUint64(c, metaEpoch)
+}
+
+// setSegmentHome tells the segment store which logs are this cluster's own, once that is known.
+func (s *State) setSegmentHome(r reader) {
+	if f, err := load[command.Found](r, meta, metaFound); err == nil && s.segments != nil {
+		s.segments.SetHome(f.Cluster)
+	}
+}
+
+// SegmentPath returns the path of the file of a log's segment n, whether or not it exists.
+func (s *State) SegmentPath(origin string, n int64) (string, error) {
+	return s.segments.Path(origin, n)
+}

@@ -1,0 +1,273 @@
+package state
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// A tenant is imported in three steps. BEGIN_IMPORT reserves its id, IMPORT_ROWS writes its rows into the ordinary
+// tables, and FINISH_IMPORT writes its own row. Until then it has no row and no key, so nothing lists it and nothing
+// can decrypt its data. Code that reads a table across tenants skips it: see isImporting.
+
+// sinceImport is the version from which tenants can be imported.
+const sinceImport = 5
+
+// ImportPatience is how long an import may make no progress before it is abandoned. An upload of 5 TB takes five days
+// at 100 Mbit/s.
+const ImportPatience = 7 * 24 * time.Hour
+
+const (
+	// MaxImportedRows limits the rows of one IMPORT_ROWS, which keeps the entry as short as a page of a listing.
+	MaxImportedRows = 1024
+	// MaxImportedLogs limits the audit logs that a tenant brings along, because its row lists them.
+	MaxImportedLogs = 64
+	// maxImports limits the unfinished imports, which every TICK reads.
+	maxImports = 8
+)
+
+// metaImport names the rows in meta that describe the unfinished imports, by tenant.
+const metaImport = "import"
+
+func importKey(tenant string) []byte { return key(metaImport, tenant) }
+
+// isImporting reports whether a tenant's rows belong to an import that is unfinished, or is being undone.
+func isImporting(r reader, tenant string) bool { return r.get(meta, importKey(tenant)) != nil }
+
+// isTenantDormant reports whether a tenant's rows must be left alone, because they are not or no longer complete.
+func isTenantDormant(r reader, tenant string) bool {
+	return isImporting(r, tenant) || isTenantDeleted(r, tenant)
+}
+
+func loadImports(r scanner) (all []*command.TenantImport, err error) {
+	r.scan(meta, tenantPrefix(metaImport), nil, func(k, _ []byte) bool {
+		var one *command.TenantImport
+		if one, err = load[command.TenantImport](r, meta, k); err == nil {
+			all = append(all, one)
+		}
+		return err == nil
+	})
+	return all, err
+}
+
+func hasImports(r scanner) (found bool) {
+	r.scan(meta, tenantPrefix(metaImport), nil, func(_, _ []byte) bool { found = true; return false })
+	return found
+}
+
+// SupportsImport reports whether all members can import a tenant.
+func (v *View) SupportsImport() bool { return v.Version() >= sinceImport }
+
+// Imports returns the imports that are unfinished or are being undone.
+func (v *View) Imports() ([]*command.TenantImport, error) { return loadImports(v) }
+
+// HasImports reports whether Imports would return any.
+func (v *View) HasImports() bool { return hasImports(v) }
+
+// Import returns a tenant's unfinished import. Error: ErrNotFound.
+func (v *View) Import(tenant string) (*command.TenantImport, error) {
+	return load[command.TenantImport](v, meta, importKey(tenant))
+}
+
+// beginImport starts an import, or takes over an unfinished one. Its entry becomes the import's attempt, which shuts
+// out the commands of an earlier upload that is still running.
+func (a *applier) beginImport(p *command.BeginImport) error {
+	if _, err := audit.Origin(p.Cluster, p.Tenant, 1); err != nil || p.Tenant == audit.System || p.Tenant == packOwner || p.Name == "" || len(p.File) == 0 {
+		return refuse(Malformed)
+	}
+	if err := a.checkImportable(p.Tenant, p.Name); err != nil {
+		return err
+	}
+	all, err := loadImports(a)
+	if err != nil {
+		return err
+	}
+	is := &command.TenantImport{Tenant: p.Tenant, BegunNs: a.ProposedAtNs}
+	switch i := slices.IndexFunc(all, func(o *command.TenantImport) bool { return o.Tenant == p.Tenant }); {
+	case i < 0 && len(all) >= maxImports:
+		return refuse(TooManyImports)
+	case i < 0:
+	case all[i].Table != "" || all[i].Rows > 0 && !bytes.Equal(all[i].File, p.File):
+		return refuse(OtherImport)
+	default:
+		is = all[i]
+	}
+	is.Name, is.Cluster, is.File, is.By = p.Name, p.Cluster, p.File, a.Actor
+	is.Attempt, is.ProgressNs, is.Partial = a.entry.Index, a.ProposedAtNs, nil
+	a.answer.Id = p.Tenant
+	return a.store(meta, importKey(p.Tenant), is)
+}
+
+// checkImportable refuses the command unless the id and the name are free, and no pass over all tenants is under way
+// that would miss the new rows.
+func (a *applier) checkImportable(tenant, name string) error {
+	if a.get(tenants, key(tenant)) != nil {
+		return refuse(Exists)
+	}
+	taken := false
+	err := eachRow(a.tableReader, tenants, func(_ []byte, t *command.Tenant) error {
+		taken = taken || t.Name == name && t.Deletion == nil
+		return nil
+	})
+	models, err1 := loadModels(a)
+	migration, err2 := loadMigration(a)
+	switch err := errors.Join(err, err1, err2); {
+	case err != nil:
+		return err
+	case taken:
+		return refuse(NameTaken)
+	case models.Other != nil || migration.Sweeping:
+		return refuse(OtherPackInUse)
+	case !isBackfillDone(a, metaUsage):
+		return refuse(StillUpgrading)
+	}
+	return nil
+}
+
+// loadAttempt returns the import that a command continues, if that has as many rows as the proposer has sent.
+func (a *applier) loadAttempt(tenant string, attempt, rows uint64) (*command.TenantImport, error) {
+	is, err := load[command.TenantImport](a, meta, importKey(tenant))
+	switch {
+	case errors.Is(err, ErrNotFound) || err == nil && is.Table != "":
+		return nil, refuse(NoImport)
+	case err == nil && (is.Attempt != attempt || is.Rows != rows):
+		return nil, refuse(OtherImport)
+	}
+	a.answer.Id = tenant
+	return is, err
+}
+
+// importRows adds rows to an import. It never replaces a row, so it cannot take a credential or a blob from another
+// tenant.
+func (a *applier) importRows(p *command.ImportRows) error {
+	is, err := a.loadAttempt(p.Tenant, p.Attempt, p.From)
+	switch {
+	case err != nil:
+		return err
+	case len(p.Rows) > MaxImportedRows || len(is.Partial)+len(p.Part) > maxImportedValue:
+		return refuse(Malformed)
+	case is.Rows > 0 && !bytes.Equal(is.Digest, p.Digest): // rows of two files were never checked together
+		return refuse(OtherImport)
+	}
+	for _, row := range p.Rows {
+		t, ok := tableByName(row.Table)
+		if !ok {
+			return refuse(Malformed)
+		}
+		value := append(is.Partial, row.Value...)
+		is.Partial = nil
+		serial, err := checkImportedRow(p.Tenant, t, row.Key, value)
+		if err != nil {
+			return refuse(Malformed)
+		}
+		if err := a.putImportedRow(t, row.Key, value); err != nil {
+			return err
+		}
+		is.Rows, is.Serial = is.Rows+1, max(is.Serial, serial)
+	}
+	is.Partial, is.Digest, is.ProgressNs = append(is.Partial, p.Part...), p.Digest, a.ProposedAtNs
+	return a.store(meta, importKey(p.Tenant), is)
+}
+
+func (a *applier) putImportedRow(t table, k, v []byte) error {
+	switch {
+	case t == credentials && a.get(t, k) != nil, (t == clients || t == users) && a.isPrincipalTaken(t, splitKey(k, 2)[1]):
+		return refuse(CredentialTaken)
+	case a.get(t, k) != nil:
+		return refuse(Exists)
+	case t == blobs:
+		a.answer.Named = append(a.answer.Named, string(k))
+	}
+	a.put(t, k, v)
+	if t == quotas {
+		return a.fitReservation(k)
+	}
+	return nil
+}
+
+// isPrincipalTaken reports whether another tenant has a client or user with this id. Idempotency records are keyed by
+// the id alone, so a namesake could read the other's responses.
+func (a *applier) isPrincipalTaken(t table, id string) (taken bool) {
+	for from, more := []byte(nil), true; more && !taken; {
+		more = false
+		a.tableReader.scan(t, nil, from, func(k, _ []byte) bool {
+			owner := firstPart(k)
+			from, more, taken = append(key(owner), 1), true, a.get(t, key(owner, id)) != nil
+			return false
+		})
+	}
+	return taken
+}
+
+// fitReservation drops an imported tenant's share of the workers if this cluster does not have it left.
+func (a *applier) fitReservation(k []byte) error {
+	q, err1 := load[command.Quota](a, quotas, k)
+	others, err2 := reservedPercent(a, string(k))
+	if err := errors.Join(err1, err2); err != nil || q.Reserved <= MaxReserved-min(others, MaxReserved) {
+		return err
+	}
+	if q.Reserved = 0; q.PerMinute == 0 && q.Bytes == 0 && q.Faces == 0 {
+		a.del(quotas, k)
+		return nil
+	}
+	return a.store(quotas, k, q)
+}
+
+// finishImport makes an imported tenant appear, suspended.
+func (a *applier) finishImport(p *command.FinishImport) error {
+	t := p.Tenant
+	is, err := a.loadAttempt(t.GetId(), p.Attempt, p.Rows)
+	if err != nil {
+		return err
+	}
+	from := t.Imported
+	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests) > 0 ||
+		from == nil || len(from.Logs) > MaxImportedLogs || !bytes.Equal(is.Digest, p.Digest) {
+		return refuse(Malformed)
+	}
+	if err := a.checkImportable(t.Id, t.Name); err != nil {
+		return err
+	}
+	if t.TokenIssuer != nil {
+		if err := a.checkTokenIssuer(t.TokenIssuer); err == refuse(Exists) { // its tokens would be another tenant's too
+			return refuse(CredentialTaken)
+		} else if err != nil {
+			return err
+		}
+	}
+	from.Cluster, from.AtNs, from.SerialOffset = is.Cluster, a.ProposedAtNs, is.Serial-min(is.Serial, a.entry.Index)
+	t.SuspendedNs = a.ProposedAtNs
+	a.del(meta, importKey(t.Id))
+	if err := a.store(tenants, key(t.Id), t); err != nil {
+		return err
+	}
+	if err := a.continueImportedLogs(t); err != nil {
+		return err
+	}
+	// The people who were erased in the source get a record of what this cluster holds of them, for their certificates.
+	if start := key(t.Id); isBackfillDone(a, metaErasureBackfill) || bytes.Compare(a.get(meta, metaErasureBackfill), start) > 0 {
+		a.put(meta, metaErasureBackfill, start)
+	}
+	addFact(a.Events[0], "cluster", is.Cluster)
+	addFact(a.Events[0], "rows", strconv.FormatUint(is.Rows, 10))
+	return a.logTenantEvent(t.Id, audit.TenantImport)
+}
+
+// serial returns the number by which a tenant's rows refer to this entry, and which orders its enrolments, judgements
+// and revisions. It is the entry's index, except that an imported tenant continues above the numbers that it has
+// brought from its source.
+func (a *applier) serial(tenant string) uint64 {
+	t, _ := loadShared[command.Tenant](&a.tx, tenants, key(tenant)) // the next use of a damaged row reports the damage
+	return a.entry.Index + t.GetImported().GetSerialOffset()
+}
+
+// Serial is like Index, in the numbers that a tenant's enrolments and removals have.
+func (v *View) Serial(tenant string) (uint64, error) {
+	t, err := loadOptional[command.Tenant](v, tenants, key(tenant))
+	return v.index + t.GetImported().GetSerialOffset(), err
+}

@@ -1,0 +1,125 @@
+package state
+
+import (
+	"errors"
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// importPurgeOrder is purgeOrder with the audit logs, which an abandoned import does not leave behind.
+func importPurgeOrder() []table { return append(purgeOrder(), cosignatures, leaves, hashes, heads) }
+
+// abandonImport starts to delete the rows of an unfinished import. TICKs delete what one entry cannot.
+func (a *applier) abandonImport(p *command.AbandonImport) error {
+	is, err := load[command.TenantImport](a, meta, importKey(p.Tenant))
+	if errors.Is(err, ErrNotFound) || err == nil && p.Attempt != 0 && p.Attempt != is.Attempt {
+		return refuse(NoImport)
+	}
+	if err != nil {
+		return err
+	}
+	if a.answer.Id = p.Tenant; is.Table != "" {
+		a.Events = nil // no change, so no audit event
+		return nil
+	}
+	_, err = a.purgeImport(is)
+	return err
+}
+
+// purgeImport deletes as many rows of an import as the entry may, and the import's own row after the last.
+func (a *applier) purgeImport(is *command.TenantImport) (done bool, err error) {
+	if is.Table == "" {
+		is.Table, is.Partial = importPurgeOrder()[0].name(), nil
+	}
+	if is.Rows > 0 {
+		if is.Table, is.From, err = a.purgeTenantRows(is.Tenant, is.Table, is.From); err != nil {
+			return false, err
+		}
+	}
+	if is.Rows == 0 || is.Table == "" {
+		a.del(meta, importKey(is.Tenant))
+		return true, nil
+	}
+	return false, a.store(meta, importKey(is.Tenant), is)
+}
+
+// nextImportToPurge returns an import that was abandoned, or has made no progress for too long at time ns, or nil.
+func nextImportToPurge(r scanner, ns int64) (*command.TenantImport, error) {
+	all, err := loadImports(r)
+	i := slices.IndexFunc(all, func(is *command.TenantImport) bool { return is.Table != "" || ns-is.ProgressNs > int64(ImportPatience) })
+	if i < 0 {
+		return nil, err
+	}
+	return all[i], err
+}
+
+func hasImportToPurge(v *View, ns int64) bool {
+	is, _ := nextImportToPurge(v, ns) // the TICK reports the error
+	return is != nil
+}
+
+// purgeAbandonedImports works on one import per entry, which bounds the entry.
+func (a *applier) purgeAbandonedImports() error {
+	is, err := nextImportToPurge(a, a.ProposedAtNs)
+	if is == nil || err != nil {
+		return err
+	}
+	if is.Table == "" {
+		if _, err := a.appendEvent(audit.System, &command.Event{Id: a.deriveEventID(0), Action: string(audit.TenantImportAbandon),
+			ObjectType: "tenant", ObjectId: is.Tenant, Result: string(audit.OK), Reason: "no_progress"}); err != nil {
+			return err
+		}
+	}
+	_, err = a.purgeImport(is)
+	return err
+}
+
+// dropImports removes the unfinished imports from the restored and from the newest state. It runs before the other
+// steps of the merge, which then need not know of them.
+func (h *restoreMerger) dropImports(newest *State) error {
+	for _, m := range []*restoreMerger{h, {newest, newest.rows, h.report}} {
+		all, err := loadImports(m.rows)
+		if err != nil {
+			return err
+		}
+		for _, is := range all {
+			h.report.add(importDropped, is.Tenant, "", "An unfinished import is dropped, with the data that it had added.")
+			for done := false; !done; {
+				a := m.newApplier("")
+				a.rowBudget = maxDeletedRows
+				if done, err = a.purgeImport(is); err != nil {
+					return err
+				}
+				if err := m.flushWrites(&a.tx); err != nil {
+					return err
+				}
+				m.newestRows = newest.rows // a commit replaces the reader
+			}
+		}
+	}
+	h.newestRows = newest.rows
+	return nil
+}
+
+// findImports notes the unfinished imports for isBeingImported, and checks that none has the id of a tenant.
+func (c *checker) findImports() error {
+	c.importing = map[string]bool{}
+	return c.eachRow(meta, tenantPrefix(metaImport), func(k, v []byte) error {
+		is := &command.TenantImport{}
+		if ok, err := c.decode(meta, k, v, is); !ok {
+			return err
+		}
+		ok := string(importKey(is.Tenant)) == string(k) && c.get(tenants, key(is.Tenant)) == nil
+		if ok {
+			c.importing[is.Tenant] = true
+		}
+		return c.expect(ok, "tenant", describeRow(meta, k), "the import does not match its key, or its tenant exists")
+	})
+}
+
+// isBeingImported reports whether a row belongs to an unfinished import. Such rows need not agree with others yet.
+func (c *checker) isBeingImported(t table, k, v []byte) bool {
+	return len(c.importing) > 0 && c.importing[rowTenant(t, k, v)]
+}

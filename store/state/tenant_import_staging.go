@@ -1,0 +1,360 @@
+package state
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"hash"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// ErrNotImportable means that the content of an export is not a valid tenant.
+var ErrNotImportable = errors.New("the export cannot be imported")
+
+func notImportable(format string, args ...any) error {
+	return fmt.Errorf("%w: %s", ErrNotImportable, fmt.Sprintf(format, args...))
+}
+
+// stagingCommitRows is the number of rows per commit. bbolt splits pages only on commit, so longer transactions get slower.
+const stagingCommitRows = 4096
+
+// StagingConfig says which tenant a Staging holds, and for which cluster.
+type StagingConfig struct {
+	Tenant  string
+	Cluster string // that imports
+	Node    string // takes the tenant's unfinished jobs
+	// Logs lists the tenant's audit logs, the oldest first, and LogNames what the source's rows call each of them.
+	Logs     []*command.ImportedLog
+	LogNames []string
+}
+
+// Staging is a scratch state on one node that holds an exported tenant and nothing else. It adapts the rows to the
+// cluster that imports them, and lets Check run on them before any enters the Raft log. It is not safe for concurrent use.
+type Staging struct {
+	StagingConfig
+	state  *State
+	tenant *command.Tenant
+	usage  *command.Usage
+	stored int64     // bytes of evidence
+	digest hash.Hash // of all input
+	rows   uint64
+}
+
+// NewStaging creates a scratch state at path. The caller removes the file after Close.
+func NewStaging(path string, c StagingConfig) (*Staging, error) {
+	if len(c.Logs) > MaxImportedLogs {
+		return nil, notImportable("it has more than %d audit logs", MaxImportedLogs)
+	}
+	if slices.ContainsFunc(c.Logs, func(l *command.ImportedLog) bool { return importedLogCluster(ImportedLogName(l.Origin)) == c.Cluster }) {
+		return nil, notImportable("the tenant has been in this cluster before")
+	}
+	s, err := Open(path, true)
+	if err != nil {
+		return nil, err
+	}
+	s.DisableSync()
+	g := &Staging{StagingConfig: c, state: s, usage: &command.Usage{}, digest: sha256.New()}
+	err = g.write(func(a *applier) error {
+		for _, mark := range [][]byte{metaFacesMigrated, metaCasesMigrated, metaUsage, metaRepaired} { // they will not visit these rows
+			a.put(meta, mark, nil)
+		}
+		return a.bootstrapCluster(&command.Found{Cluster: c.Cluster, Version: command.Version})
+	})
+	if err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
+	return g, nil
+}
+
+// Close closes the scratch state.
+func (g *Staging) Close() error { return g.state.Close() }
+
+// write stores what do writes, unless it fails.
+func (g *Staging) write(do func(*applier) error) (err error) {
+	s := g.state
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer s.recoverBoltPanic(&err)()
+	if err := s.begin(); err != nil {
+		return err
+	}
+	a := &applier{tx: tx{tableReader: s.rows, corrected: true}, Command: &command.Command{Tenant: g.Tenant}, answer: &command.Answer{}}
+	if err := do(a); err != nil {
+		return err
+	}
+	if _, err := a.flush(s.hash, &s.scratch); err != nil {
+		return err
+	}
+	if s.pending += len(a.writes); s.pending < stagingCommitRows {
+		return nil
+	}
+	return s.commit()
+}
+
+func (g *Staging) addToDigest(parts ...[]byte) {
+	for _, p := range parts {
+		g.digest.Write([]byte(uint64Key(uint64(len(p)))))
+		g.digest.Write(p)
+	}
+}
+
+// AddRow adds a row of the source's state. For a subject that is not erased it calls wrapKey, which must return the
+// subject's key wrapped for this cluster. Error: ErrNotImportable.
+func (g *Staging) AddRow(name string, k, v []byte, wrapKey func(subject string) ([]byte, error)) error {
+	g.addToDigest([]byte(name), k, v)
+	t, ok := tableByName(name)
+	switch {
+	case !ok:
+		return notImportable("it has the table %.64q of a newer release", name)
+	case t == tenants:
+		return g.setTenant(k, v)
+	case staysBehind(t, k) || t == heads || t == leaves || t == hashes: // AddLeaf rebuilds the logs
+		return nil
+	}
+	k = g.adaptKey(t, k)
+	m, err := decodeImportedRow(g.Tenant, t, k, v)
+	if err == nil && m != nil {
+		if err := g.adapt(m, wrapKey); err != nil {
+			return err
+		}
+		v, err = proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	}
+	if err == nil {
+		_, err = checkImportedRow(g.Tenant, t, k, v)
+	}
+	if err != nil {
+		return notImportable("row %.200s is refused because %v", describeRow(t, k), err)
+	}
+	return g.write(func(a *applier) error { a.put(t, bytes.Clone(k), bytes.Clone(v)); return nil })
+}
+
+// setTenant keeps of the tenant's row what belongs to the tenant. Its status and its keys are the source's.
+func (g *Staging) setTenant(k, v []byte) error {
+	t := &command.Tenant{}
+	if proto.Unmarshal(v, t) != nil || t.Id != g.Tenant || string(k) != g.Tenant || t.Deletion != nil || !isValidTestKind(t.Test) {
+		return notImportable("the tenant's row is malformed")
+	}
+	for _, l := range g.Logs { // after an earlier transfer, the cluster that wrote a log is not the one that signs it now
+		for _, earlier := range t.Imported.GetLogs() {
+			if earlier.Origin == l.Origin {
+				l.Checkpoint, l.Keys = earlier.Checkpoint, earlier.Keys
+			}
+		}
+	}
+	t.Key, t.SuspendedNs, t.Requests, t.Imported = nil, 0, nil, &command.TenantOrigin{Logs: g.Logs}
+	if err := checkImportedMessage(g.Tenant, t.ProtoReflect()); err != nil {
+		return notImportable("the tenant's row is refused because %v", err)
+	}
+	g.tenant = t
+	return nil
+}
+
+// logName returns this cluster's name for a log of the source, or "" if the export does not have it.
+func (g *Staging) logName(inSource string) string {
+	if i := slices.Index(g.LogNames, inSource); i >= 0 {
+		return ImportedLogName(g.Logs[i].Origin)
+	}
+	return ""
+}
+
+func (g *Staging) adaptKey(t table, k []byte) []byte {
+	switch t {
+	case openings:
+		parts := splitKey(k, 4)
+		return key(parts[0], parts[1], g.logName(parts[2]), parts[3])
+	case cosignatures:
+		parts := splitKey(k, 2)
+		return key(g.logName(parts[0]), parts[1])
+	}
+	return k
+}
+
+// adapt replaces what a row says about the source cluster.
+func (g *Staging) adapt(m proto.Message, wrapKey func(subject string) ([]byte, error)) (err error) {
+	isPlatformRole := func(role string) bool { return role == PlatformAdmin }
+	switch m := m.(type) {
+	case *command.Client:
+		m.Roles = slices.DeleteFunc(m.Roles, isPlatformRole)
+	case *command.User:
+		m.Roles = slices.DeleteFunc(m.Roles, isPlatformRole)
+	case *command.Subject:
+		if m.ErasedIndex = 0; m.ErasedNs == 0 {
+			m.Key, err = wrapKey(m.Id)
+		}
+	case *command.Session:
+		if g.stored += storedBytes(m.Evidence); m.State == Submitted {
+			m.Node = g.Node
+		}
+	case *command.Case:
+		g.stored += storedBytes(m.Earlier)
+		for _, s := range m.Steps {
+			if !s.Secret {
+				continue
+			}
+			if s.Log = g.logName(s.Log); s.Log == "" {
+				return notImportable("a vote on session %.64q is in an audit log that it does not have", m.Session)
+			}
+		}
+	case *command.Template:
+		m.NoPicture = 0
+	case *command.Usage:
+		g.usage = m
+	}
+	return err
+}
+
+// DropBlob removes the evidence whose blob the source deleted while it wrote the export. Error: ErrNotImportable.
+func (g *Staging) DropBlob(name string) error {
+	g.addToDigest([]byte(name))
+	return g.write(func(a *applier) error {
+		owner := bytes.Clone(a.get(blobs, key(name)))
+		s, err := load[command.Session](a, sessions, owner)
+		if err != nil {
+			return notImportable("a screening list or the trust store changed while it was written: export the tenant again")
+		}
+		isGone := func(e *command.Evidence) bool {
+			if e.Blob == name {
+				g.stored -= e.Stored
+			}
+			return e.Blob == name
+		}
+		a.del(blobs, key(name))
+		if c, err := load[command.Case](a, cases, owner); err == nil {
+			c.Earlier = slices.DeleteFunc(c.Earlier, isGone)
+			if err := a.store(cases, owner, c); err != nil {
+				return err
+			}
+		}
+		s.Evidence = slices.DeleteFunc(s.Evidence, isGone)
+		return a.store(sessions, owner, s)
+	})
+}
+
+// AddLeaf appends an event to the n-th of the tenant's logs. Error: ErrNotImportable.
+func (g *Staging) AddLeaf(n int, leaf []byte) error {
+	g.addToDigest(leaf)
+	log := ImportedLogName(g.Logs[n].Origin)
+	decoded, err := audit.DecodeLeaf(leaf)
+	if err != nil {
+		return notImportable("an event of audit log %s cannot be read: %v", g.Logs[n].Origin, err)
+	}
+	return g.write(func(a *applier) error {
+		head, err := loadOptional[command.Head](a, heads, key(log))
+		if err != nil {
+			return err
+		}
+		seq := head.GetSize()
+		added, first, err := audit.Append(int64(seq), leaf, newRowHashes(a, log))
+		if err != nil {
+			return err
+		}
+		a.put(leaves, key(log, uint64Key(seq)), bytes.Clone(leaf))
+		for i, h := range added {
+			a.put(hashes, key(log, uint64Key(uint64(first)+uint64(i))), h[:])
+		}
+		return a.store(heads, key(log), &command.Head{Size: seq + 1, TsMonoNs: int64(decoded.TSMono)})
+	})
+}
+
+// Check checks that the rows are a consistent tenant. It ends the input. Error: ErrNotImportable.
+func (g *Staging) Check(ctx context.Context) error {
+	if g.tenant == nil {
+		return notImportable("it has no tenant")
+	}
+	err := g.write(func(a *applier) error {
+		if g.usage.Bytes = uint64(max(0, g.stored)); g.stored > 0 || a.get(usages, key(g.Tenant)) != nil {
+			if err := a.store(usages, key(g.Tenant), g.usage); err != nil {
+				return err
+			}
+		}
+		return a.store(tenants, key(g.Tenant), g.tenant)
+	})
+	if err != nil {
+		return err
+	}
+	findings, err := g.state.Check(ctx, nil, nil)
+	if err == nil && len(findings) > 0 {
+		return notImportable("its rows contradict each other (%.400s): run 'gatehouse data check' on the source", findings[0])
+	}
+	if err != nil {
+		return err
+	}
+	return g.eachRow(func(table, []byte, []byte) error { g.rows++; return ctx.Err() })
+}
+
+// Rows returns the number of rows to import. It is known after Check.
+func (g *Staging) Rows() uint64 { return g.rows }
+
+// eachRow calls do for the rows to import, in an order that depends only on the input. Deadlines come last, because
+// every TICK has to pass over those that are due until the import is finished.
+func (g *Staging) eachRow(do func(t table, k, v []byte) error) error {
+	order := slices.DeleteFunc(tenantTables(), func(t table) bool { return t == tenants || t == deadlines })
+	return g.state.View(func(v *View) (err error) {
+		for _, t := range append(order, deadlines) {
+			scanTenantRows(v, t, g.Tenant, nil, func(k, row []byte, own bool) bool {
+				if own {
+					err = do(t, k, row)
+				}
+				return err == nil
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// maxImportBatch limits the bytes of the rows in one command, and leaves room for its envelope.
+const maxImportBatch = command.MaxSize - 32<<10
+
+// Commands calls propose with the payloads of the IMPORT_ROWS commands that an unfinished import still needs.
+func (g *Staging) Commands(is *command.TenantImport, propose func(*command.ImportRows) error) error {
+	next, size := uint64(0), 0
+	newBatch := func() *command.ImportRows {
+		return &command.ImportRows{Tenant: g.Tenant, Attempt: is.Attempt, From: max(next, is.Rows), Digest: g.digest.Sum(nil)}
+	}
+	batch := newBatch()
+	flush := func() error {
+		err := propose(batch)
+		batch, size = newBatch(), 0
+		return err
+	}
+	return g.eachRow(func(t table, k, v []byte) error {
+		if next < is.Rows {
+			next++
+			return nil
+		}
+		if len(batch.Rows) == MaxImportedRows || size > 0 && size+len(k)+len(v) > maxImportBatch {
+			if err := flush(); err != nil {
+				return err
+			}
+		}
+		for ; len(v) > maxImportBatch; v = v[maxImportBatch:] {
+			batch.Part = v[:maxImportBatch]
+			if err := flush(); err != nil {
+				return err
+			}
+		}
+		row := &command.ImportedRow{Table: t.name(), Key: k, Value: v}
+		batch.Rows, size, next = append(batch.Rows, row), size+proto.Size(row)+4, next+1
+		if next == g.rows { // while the rows are still mapped
+			return flush()
+		}
+		return nil
+	})
+}
+
+// Finish returns the payload of the FINISH_IMPORT that follows Commands. wrapped is the tenant's key, wrapped for this cluster.
+func (g *Staging) Finish(is *command.TenantImport, wrapped []byte) *command.FinishImport {
+	t := proto.CloneOf(g.tenant)
+	t.Name, t.Key = is.Name, wrapped
+	return &command.FinishImport{Tenant: t, Attempt: is.Attempt, Rows: g.rows, Digest: g.digest.Sum(nil)}
+}
