@@ -165,6 +165,7 @@ type Node struct {
 	auditLog    *auditlog.Service
 	forwarder   *forwarding.Forwarder
 	archive     *archiver.Archiver
+	fences      *archiver.FenceWatch
 	webhooks    *webhook.Notifier
 	connectors  *connector.Service
 	fonts       *document.Fonts
@@ -248,6 +249,9 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	if n.lock, err = disk.Lock(filepath.Join(n.Data, "lock")); err != nil {
 		return datadir.ExplainPermissionError(n.Data, err)
 	}
+	if err := n.checkNotFenced(); err != nil {
+		return err
+	}
 	if err := n.openKeys(); err != nil {
 		return err
 	}
@@ -280,6 +284,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		return err
 	}
 	n.openReplica()
+	n.fences = &archiver.FenceWatch{Cluster: n.cluster, Node: n.proposer.Node, State: n.state, Keys: n.seal, Every: n.BackupEvery}
 	// Raft waits about a second before an election and the models take half a second to load, so do both in
 	// parallel.
 	go func() { n.loaded <- n.openModels(ctx) }()
@@ -297,7 +302,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		n.console.Prepare(n.consoleHandler, n.cert.TLSConfig(false), n.Log)
 	}
 	if n.raft.IsLeader() { // single-node cluster
-		return n.finishOpen(ctx)
+		return n.stopIfFenced(n.finishOpen(ctx))
 	}
 	return nil
 }
@@ -305,6 +310,9 @@ func (n *Node) Open(ctx context.Context) (err error) {
 // finishOpen opens the services once the node has caught up with the committed log.
 func (n *Node) finishOpen(ctx context.Context) error {
 	if err := errors.Join(n.raft.WaitReady(ctx), <-n.loaded); err != nil {
+		return err
+	}
+	if err := n.fences.Check(ctx); err != nil { // before the first request is served
 		return err
 	}
 	if err := n.retryWithLeader(ctx, n.bootstrap); err != nil {

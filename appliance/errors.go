@@ -6,6 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
@@ -23,6 +24,7 @@ const (
 	ExitHistory = 12 // the log, state, keys, signed checkpoints or directory are damaged or inconsistent
 	ExitUnknown = 13 // an entry that only a newer release understands
 	ExitRemoved = 14 // the node was removed from its cluster
+	ExitFenced  = 15 // a promoted standby has replaced the cluster
 )
 
 // ExitCode returns the exit code for an error from Open or Run, or 1 if no specific code applies.
@@ -30,6 +32,8 @@ func ExitCode(err error) int {
 	switch {
 	case err == nil:
 		return 0
+	case errors.As(err, new(*archiver.FencedError)):
+		return ExitFenced
 	case errors.Is(err, command.ErrUnknown):
 		return ExitUnknown
 	case errors.Is(err, membership.ErrRemoved):

@@ -62,7 +62,10 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		err = n.rootCause(err, failed)
+		if err = n.rootCause(err, failed); ExitCode(err) == ExitFenced {
+			rest()
+			err = n.stopIfFenced(err)
+		}
 		n.closeListeners()
 		return err // write nothing more after a fatal error
 	}

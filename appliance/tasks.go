@@ -25,6 +25,7 @@ func (n *Node) coreTasks() []task.Task {
 		}),
 		task.Critical("disk probe", n.probe.Run),
 		task.Critical("state inspection", inspector.Run),
+		task.Critical("fence", n.fences.Run),
 		task.Loop("watchdog", n.watchdog.Run),
 		task.Loop("health checks", n.runHealthChecks),
 		task.Loop("membership", n.members.Run),

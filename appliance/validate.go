@@ -65,13 +65,14 @@ func (c *Config) validate() (*datadir.NodeFile, settingErrors) {
 	var all settingErrors
 	var node *datadir.NodeFile
 	err := checkDataDir(c.Data)
-	if err == nil {
+	standby := datadir.IsStandby(c.Data) // it has its keys, and will be a node with these settings
+	if err == nil && !standby {
 		node, err = datadir.ReadNode(c.Data)
 	}
 	all.add("data", err)
 	if node != nil {
 		c.Peer, c.PeerListen, c.Name = cmp.Or(c.Peer, node.Peer), cmp.Or(c.PeerListen, node.PeerListen), cmp.Or(c.Name, node.Name)
-	} else if err == nil {
+	} else if err == nil && !standby {
 		all.add("seal-file", c.checkFirstKeyFile())
 	}
 	if cert, exists := https.LocateCertificate(c.certificateConfig()); exists && (c.Certificate != "" || err == nil) {

@@ -842,6 +842,26 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/backup/standbys/{standby}:
+    parameters:
+      - {$ref: "#/components/parameters/Version"}
+      - {name: standby, in: path, required: true, schema: {type: string}, description: The standby's ID}
+    delete:
+      operationId: removeStandby
+      x-roles: [platform_admin]
+      x-audit: backup.standby
+      tags: [administration]
+      summary: Stop waiting for a standby that was given up
+      description: The standby must not have reported for a minute. Erasure certificates then name it as a removed disk. If it reports again, it is added again.
+      responses:
+        "200": {description: The backup, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/backup/secret:
     parameters: [{$ref: "#/components/parameters/Version"}]
     put:
@@ -4903,6 +4923,18 @@ components:
         copy: {type: boolean, description: "The cluster was restored with `--copy`: it sends no webhooks and forwards no audit events"}
         unchecked_nodes: {type: array, items: {type: string}, description: "Only when enabling: nodes that are down, sealed or too old to prove that they can write"}
         second: {$ref: "#/components/schemas/Backup"}
+        standbys: {type: array, items: {$ref: "#/components/schemas/Standby"}, description: The standbys that follow either backup}
+    Standby:
+      type: object
+      required: [id, name, since]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        since: {type: string, format: date-time, description: When the cluster first noticed it}
+        index: {type: integer, format: int64, description: The newest log entry that it has verified}
+        lag_seconds: {type: number, format: double, description: Time since it last had all that was backed up. Absent if this node has read no status of it}
+        pictures_missing: {type: integer, description: Pictures that it has not fetched}
+        error: {type: string, description: "Why it is late, or could not be promoted"}
     MemberChange:
       type: object
       additionalProperties: false

@@ -212,17 +212,23 @@ func (o *openedBackup) rebuildNewestState(ctx context.Context, file string) (*st
 	index, _ := s.Applied()
 	loss, err := o.describeLoss(ctx, index, extent, stopped)
 	if err == nil && loss != nil {
-		err = o.archive.ForEachEntryAfter(ctx, o.branch, index, func(e state.Entry) {
-			_, payload, _ := command.Decode(e.Data)
-			if erase, ok := payload.(*command.EraseSubject); ok && !slices.Contains(loss.Erased, erase.Subject) {
-				loss.Erased = append(loss.Erased, erase.Subject)
-			}
-		})
+		loss.Erased, err = o.findErasuresAfter(ctx, o.branch, index)
 	}
 	if err != nil {
 		return nil, nil, errors.Join(err, s.Close())
 	}
 	return s, loss, nil
+}
+
+// findErasuresAfter returns the subjects whose erasure was requested in the readable entries after index.
+func (o *openedBackup) findErasuresAfter(ctx context.Context, branch, index uint64) (subjects []string, err error) {
+	err = o.archive.ForEachEntryAfter(ctx, branch, index, func(e state.Entry) {
+		_, payload, _ := command.Decode(e.Data)
+		if erase, ok := payload.(*command.EraseSubject); ok && !slices.Contains(subjects, erase.Subject) {
+			subjects = append(subjects, erase.Subject)
+		}
+	})
+	return subjects, err
 }
 
 // rebuildState writes the newest state and its keys into a folder, and checks its audit logs against

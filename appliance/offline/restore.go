@@ -40,6 +40,8 @@ type RestoreOptions struct {
 	ClusterIsGone bool
 	// Watch is how long the backup is watched; 0: backup.WatchTime.
 	Watch time.Duration
+
+	promotion *promotion // set if the state is a standby's
 }
 
 // RestoreResult is the result of Restore.
@@ -71,31 +73,48 @@ type RestoreResult struct {
 // which is then the whole cluster. A refused restore leaves nothing behind, and an interrupted one
 // can be repeated. Errors: ErrData, and those of package backup.
 func Restore(ctx context.Context, r RestoreOptions, now time.Time) (out *RestoreResult, err error) {
+	err = r.fillNewDir(ctx, func(o *openedBackup) error {
+		watched, watch, err := r.startWriterWatch(ctx, o)
+		if err != nil {
+			return err
+		}
+		defer watch.stop()
+		out, err = r.restore(watched, o, watch, now)
+		if cause := context.Cause(watched); err != nil && cause != nil {
+			return cause
+		}
+		return err
+	})
+	return out, err
+}
+
+// fillNewDir opens the backup, prepares the directory and calls fill. If that fails, it removes what was written.
+func (r *RestoreOptions) fillNewDir(ctx context.Context, fill func(*openedBackup) error) (err error) {
 	if r.Data, err = filepath.Abs(r.Data); err != nil {
-		return nil, err
+		return err
 	}
 	if r.SealFile, err = datadir.KeyFilePath(r.SealFile, r.Data); err != nil {
-		return nil, err
+		return err
 	}
 	for _, folder := range []string{r.Target, r.Keys} {
 		if top, err := filepath.Abs(folder); err == nil && (strings.HasPrefix(r.Data, top+"/") || strings.HasPrefix(r.SealFile, top+"/")) {
-			return nil, fmt.Errorf("%w: the node and its key file must not be inside the backup, %s", datadir.ErrData, folder)
+			return fmt.Errorf("%w: the node and its key file must not be inside the backup, %s", datadir.ErrData, folder)
 		}
 	}
 	o, err := r.open(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	copies := int64(1)
 	if !r.Until.IsZero() {
 		copies = 3 // the newest state, the earlier one, and a copy that proves the earlier one leads to the newest
 	}
 	if err := o.checkSpace(ctx, r.Data, copies); err != nil {
-		return nil, err
+		return err
 	}
 	_, absent := os.Stat(r.Data)
 	if err := r.prepareDir(); err != nil {
-		return nil, err
+		return err
 	}
 	defer func() {
 		if err != nil && ctx.Err() == nil {
@@ -105,18 +124,9 @@ func Restore(ctx context.Context, r RestoreOptions, now time.Time) (out *Restore
 		}
 	}()
 	if err := datadir.Harden(); err != nil { // must run before any key is in memory
-		return nil, err
+		return err
 	}
-	watched, watch, err := r.startWriterWatch(ctx, o)
-	if err != nil {
-		return nil, err
-	}
-	defer watch.stop()
-	out, err = r.restore(watched, o, watch, now)
-	if cause := context.Cause(watched); err != nil && cause != nil {
-		return nil, cause
-	}
-	return out, err
+	return fill(o)
 }
 
 func (r *RestoreOptions) restore(ctx context.Context, o *openedBackup, watch *writerWatch, now time.Time) (_ *RestoreResult, err error) {
@@ -276,6 +286,9 @@ func (r *RestoreOptions) createCluster(ctx context.Context, o *openedBackup, s *
 	if r.Copy {
 		reason = archiver.CopyReason
 	}
+	if r.promotion != nil { // a repeated promotion may find that its epoch has begun
+		reason, out.Epoch = promotedReason, r.promotion.Fence.Epoch
+	}
 	for next := epoch + 1; next <= out.Epoch; next++ { // runs several times if an earlier restore never wrote to the backup
 		e := offlineEvent(audit.BackupRestore, "cluster", out.Cluster, now)
 		e.Facts = map[string]string{"index": fmt.Sprint(out.Index), "until": out.Until.Format(time.RFC3339), "branch": fmt.Sprint(o.branch),
@@ -284,6 +297,9 @@ func (r *RestoreOptions) createCluster(ctx context.Context, o *openedBackup, s *
 			e.Facts["lost_until_index"] = fmt.Sprint(out.Loss.To)
 		}
 		acts.add(command.Type_START_EPOCH, &command.StartEpoch{Epoch: next, Reason: reason}, e)
+	}
+	if r.promotion != nil {
+		r.promotion.record(&acts)
 	}
 	if len(members) > 0 {
 		key, err := r.issueCertificate(s, f, now)
@@ -328,6 +344,9 @@ func (o *openedBackup) takeOver(ctx context.Context, s *rebuiltState, epoch uint
 	}
 	err = o.archive.CreateBranch(ctx, epoch, first.String())
 	if errors.Is(err, fs.ErrExist) {
+		if owner, _ := o.archive.BranchOwner(ctx, epoch); owner == first.String() { // an interrupted promotion has got this far
+			return nil
+		}
 		return errors.New("somebody else has just restored this backup and taken it over: if that was a mistake, run the restore again")
 	}
 	if err != nil {

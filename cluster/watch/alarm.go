@@ -41,6 +41,8 @@ const (
 	RescreeningStalled Kind = "rescreening_stalled"
 	RescreeningPaused  Kind = "rescreening_paused"
 	BackupKeepsKeys    Kind = "backup_keeps_keys"
+	StandbyLate        Kind = "standby_late"
+	FenceInvalid       Kind = "fence_invalid"
 
 	CanaryRolledBack     Kind = "canary_rolled_back"
 	RecomputationStalled Kind = "recomputation_stalled"
@@ -67,6 +69,7 @@ func Kinds() []Kind {
 	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
 		ZoneMajority, SlowLink,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
+		StandbyLate, FenceInvalid,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
 }
@@ -146,6 +149,10 @@ func (k Kind) Description() string {
 			"team, but one person could hold both."
 	case BackupKeepsKeys:
 		return "The backup keeps key copies that should have been deleted. With them, erased people can be restored, or a replaced recovery secret still works."
+	case StandbyLate:
+		return "A standby is more than a minute behind, has a problem, or could not be promoted. If this site were lost now, more data or time would be lost."
+	case FenceInvalid:
+		return "The backup holds a fence that this cluster's keys have not signed. The node ignores it."
 	case RescreeningStalled:
 		return "The rescreening of existing customers against a changed list makes no progress, or had to skip customers. A newly listed customer " +
 			"may not have been found."
@@ -243,6 +250,10 @@ func (k Kind) Advice() string {
 	case BackupKeepsKeys:
 		return "'gatehouse backup status' says why. Run 'gatehouse backup prune' every day, or move the keys to a folder or bucket in which they " +
 			"can be deleted."
+	case StandbyLate:
+		return "Run 'gatehouse standby status' on the standby. If it is gone for good, run 'gatehouse standby remove'."
+	case FenceInvalid:
+		return "Find out whether a standby was promoted. If so, stop this cluster. If not, find out who wrote the file, and delete it."
 	case RescreeningStalled:
 		return "'gatehouse lists status' names the list, and the leader's log has the cause. Check that the leader is unsealed. If the cause is a " +
 			"list entry, correct it and import the list again."

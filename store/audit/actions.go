@@ -38,8 +38,11 @@ const (
 	BackupDisable Action = "backup.disable"
 	BackupDrill   Action = "backup.drill"
 	BackupFail    Action = "backup.fail"
+	BackupFence   Action = "backup.fence"
+	BackupPromote Action = "backup.promote"
 	BackupPrune   Action = "backup.prune"
 	BackupRestore Action = "backup.restore"
+	BackupStandby Action = "backup.standby"
 	BackupVerify  Action = "backup.verify"
 
 	BlocklistAdd    Action = "blocklist.add"
@@ -280,8 +283,11 @@ var actionDescriptions = []actionDescription{
 	{action: BackupDisable, text: "a backup was disabled", since: 5},
 	{action: BackupDrill, text: "a backup was restored in a drill and compared"},
 	{action: BackupFail, text: "a backup failed"},
+	{action: BackupFence, text: "the cluster found that a standby has replaced it, and stopped", since: 5, category: CategorySettings},
+	{action: BackupPromote, text: "two people promoted a standby", since: 5, category: CategorySettings},
 	{action: BackupPrune, text: "old backups were removed"},
 	{action: BackupRestore, text: "the state was restored from a backup", category: CategorySettings},
+	{action: BackupStandby, text: "a standby began to follow the backup, wiped erased data, or was removed", since: 5},
 	{action: BackupVerify, text: "a backup was read and verified"},
 	{action: BlocklistAdd, text: "a face was put on the blocklist"},
 	{action: BlocklistRemove, text: "a face was taken off the blocklist"},

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"gatehouse/store/command"
 	"gatehouse/store/disk"
 	"gatehouse/store/state"
 )
@@ -303,9 +304,13 @@ func (a *Archive) applyPartial(ctx context.Context, p partFile, s *state.State, 
 }
 
 func (a *Archive) applyPart(ctx context.Context, p partFile, s *state.State, past uint64) error {
+	return a.applyPartWith(ctx, p, s, past, func(*command.Answer) {})
+}
+
+func (a *Archive) applyPartWith(ctx context.Context, p partFile, s *state.State, past uint64, applied func(*command.Answer)) error {
 	var batch []state.Entry
 	flush := func() error {
-		err := s.Replay(batch) // the hash at the end of the part proves that the cluster had the same faults
+		err := s.ReplayWith(batch, applied) // the hash at the end of the part proves that the cluster had the same faults
 		batch = batch[:0]
 		return err
 	}
@@ -326,7 +331,7 @@ func (a *Archive) applyPart(ctx context.Context, p partFile, s *state.State, pas
 			return fmt.Errorf("%s: %w", p.name, err)
 		}
 		if at, is := s.Applied(); p.last < past && (last != p.last || at != last || is != hash) {
-			return fmt.Errorf("%w: %s: does not continue the preceding history (entry %d)", ErrDamaged, p.name, at)
+			return fmt.Errorf("%w: %s: %w (entry %d)", ErrDamaged, p.name, ErrOtherHistory, at)
 		}
 		return nil
 	})

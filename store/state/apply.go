@@ -224,6 +224,12 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.applyTierBatch(p)
 	case *command.TierReport:
 		return a.reportTier(p)
+	case *command.NoteStandby:
+		return a.noteStandby(p)
+	case *command.RemoveStandby:
+		return a.removeStandby(p)
+	case *command.Fence:
+		return a.storeFence(p)
 	case *command.SetRetention:
 		return a.setRetention(p)
 	case *command.SetHold:

@@ -41,9 +41,17 @@ func (s *State) AcceptFault(f *Fault) {
 
 // Replay applies entries and accepts every fault. It is for callers that have no other node
 // to ask, and verify the result in another way, such as a backup's hash.
-func (s *State) Replay(entries []Entry) error {
+func (s *State) Replay(entries []Entry) error { return s.ReplayWith(entries, func(*command.Answer) {}) }
+
+// ReplayWith is like Replay, and passes the answer of each entry that it applies to applied.
+func (s *State) ReplayWith(entries []Entry, applied func(*command.Answer)) error {
 	for {
-		_, err := s.Apply(entries)
+		answers, err := s.Apply(entries)
+		for _, a := range answers {
+			if a != nil {
+				applied(a)
+			}
+		}
 		var f *Fault
 		if !errors.As(err, &f) {
 			return err

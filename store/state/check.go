@@ -131,6 +131,7 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 		return err
 	}
 	for _, do := range []func() error{c.checkCredentials, c.checkJobs, c.checkSimulatedReviews, c.checkBlobs, c.checkTier, c.checkPackFiles, c.checkDeadlines,
+		c.checkStandbys,
 		c.checkIdempotencyKeys, c.checkMembers, c.checkInvitations, c.checkClusterKeys, c.checkErasures, c.checkShardRotations, c.checkModels} {
 		if err := do(); err != nil {
 			return err

@@ -64,17 +64,25 @@ func (s *State) DataDirRecords() ([]DataDirRecord, error) {
 // the restored node and the time. No row records those two, but every release has written the event.
 func (s *State) loadRestoreEvents(newest uint64) (all []*audit.Leaf, err error) {
 	for epoch := uint64(2); epoch <= newest; epoch++ {
-		b, err := s.Log(EpochLogName(audit.System, epoch)).Leaf(0)
+		first, err := s.loadFirstEvent(epoch)
 		if err != nil {
-			return nil, fmt.Errorf("read the first event of epoch %d: %w", epoch, err)
-		}
-		first, err := audit.DecodeLeaf(b)
-		if err != nil {
-			return nil, fmt.Errorf("decode the first event of epoch %d: %w", epoch, err)
+			return nil, err
 		}
 		if first.Reason != QuorumLost {
 			all = append(all, first)
 		}
 	}
 	return all, nil
+}
+
+func (s *State) loadFirstEvent(epoch uint64) (*audit.Leaf, error) {
+	b, err := s.Log(EpochLogName(audit.System, epoch)).Leaf(0)
+	if err != nil {
+		return nil, fmt.Errorf("read the first event of epoch %d: %w", epoch, err)
+	}
+	first, err := audit.DecodeLeaf(b)
+	if err != nil {
+		return nil, fmt.Errorf("decode the first event of epoch %d: %w", epoch, err)
+	}
+	return first, nil
 }

@@ -125,6 +125,8 @@ func (h *restoreMerger) reportMeta(k []byte) error {
 		h.report.add(clusterKept, "", name, "The setup code of that time no longer works.")
 	case string(metaRetiredBackups):
 		h.report.add(backupKept, "", name, "The list of former backups is the newest one.")
+	case string(metaStandbys), string(metaFence):
+		h.report.add(backupKept, "", name, "The records of standbys and their promotions are the newest ones.")
 	case BackupRow, SecondBackupRow:
 		then, err1 := loadOptional[command.Backup](h.rows, meta, k)
 		now, err2 := loadOptional[command.Backup](h.newestRows, meta, k)

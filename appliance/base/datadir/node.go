@@ -65,7 +65,11 @@ func ReadNode(dir string) (*NodeFile, error) {
 		return nil, fmt.Errorf("%w: an earlier join in %s was not completed: delete the directory and join again with a new invitation", ErrData, dir)
 	}
 	if _, err := os.Stat(filepath.Join(dir, RestoreMarker)); err == nil {
-		return nil, fmt.Errorf("%w: a restore into %s was interrupted: run 'gatehouse restore' again to complete it", ErrData, dir)
+		return nil, fmt.Errorf("%w: a restore into %s was interrupted: run 'gatehouse restore' again to complete it, "+
+			"or 'gatehouse standby init' if that began it", ErrData, dir)
+	}
+	if IsStandby(dir) {
+		return nil, fmt.Errorf("%w: %s %w: 'gatehouse standby status' shows its condition", ErrData, dir, ErrStandby)
 	}
 	path := filepath.Join(dir, "node.json")
 	b, err := os.ReadFile(path)

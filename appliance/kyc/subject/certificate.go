@@ -85,7 +85,9 @@ func (c *Certificate) fill(v *state.View, tenant string, disks []state.DataDirRe
 	backups, err1 := v.Backups()
 	retired, err2 := v.RetiredBackups()
 	c.addBackups(backups, retired, u, r)
-	return errors.Join(err1, err2)
+	standbys, err3 := v.Standbys()
+	c.addStandbys(standbys, u, r)
+	return errors.Join(err1, err2, err3)
 }
 
 // addDisks lists the nodes in use, and the former disks that may hold the keys of u, which the key rotation r

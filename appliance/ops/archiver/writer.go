@@ -39,6 +39,7 @@ const (
 	backlogTask
 	heartbeatTask
 	upkeepTask
+	standbyTask
 	drillTask
 	numTasks
 )
@@ -78,6 +79,7 @@ type writer struct {
 	failures    [numTasks]int // consecutive failures
 	failRecord  time.Time     // when backup.fail was last recorded
 	keysProblem string
+	standbys    map[string]seenReport
 
 	pictures     map[string]pendingPicture
 	backlog      [backup.PictureFolders]int // missing pictures that are not pending, by folder
@@ -94,6 +96,8 @@ type writer struct {
 	drillFailed  error
 	drillRetry   time.Time     // no automatic drill starts before this time
 	drillPause   time.Duration // backoff; grows with each consecutive failed drill
+
+	copiedForStandby time.Time // when a standby last got the copy of the state that it asked for
 }
 
 func newWriter(c *Config, slot int, row *command.Backup) *writer {
@@ -121,6 +125,7 @@ func (w *writer) start(ctx context.Context) {
 		loops.Go(func() { w.runTaskLoop(ctx, backlogTask, w.slowInterval(), nil, w.writeBacklog) })
 		loops.Go(func() { w.runTaskLoop(ctx, heartbeatTask, w.Every, nil, w.writeHeartbeat) })
 		loops.Go(func() { w.runTaskLoop(ctx, upkeepTask, w.slowInterval(), nil, w.runMaintenance) })
+		loops.Go(func() { w.runTaskLoop(ctx, standbyTask, w.Every, nil, w.readStandbys) })
 		loops.Go(func() { w.runTaskLoop(ctx, drillTask, w.slowInterval(), nil, w.runDrillIfDue) })
 		loops.Go(func() { w.serveRequests(ctx) })
 		loops.Wait()

@@ -168,6 +168,7 @@ func (m *Metrics) RegisterSources(s Sources) {
 	m.registerAnomalies(s.Anomalies)
 	m.registerCluster(s)
 	m.registerBackup(s.Backup)
+	m.registerStandbys(s.Backup)
 	m.registerDevices(s.Devices)
 	m.registerForwarding(s.Forward)
 	m.registerWebhooks(s.Webhooks)

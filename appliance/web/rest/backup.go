@@ -29,6 +29,7 @@ func (s *Server) backupResponse(platform bool) *api.Backup {
 	}
 	out := backupStatus(both[0])
 	out.Copy = ptrOrNil(archiver.IsCopy(s.Backup.State))
+	out.Standbys = s.standbysResponse()
 	if both[1].Target != "" {
 		out.Second = backupStatus(both[1])
 	}

@@ -27,7 +27,7 @@ func (a *app) groups() []group {
 		{"This server", slices.Concat(host.InstallCommands(), []cli.Command{host.DoctorCommand()}, host.ConfigCommands())},
 		{"A node", slices.Concat([]cli.Command{host.RunCommand()}, host.DataCommands())},
 		{"A cluster of nodes", cluster.ClusterCommands()},
-		{"Backup of a cluster", backup.BackupCommands()},
+		{"Backup of a cluster", slices.Concat(backup.BackupCommands(), []cli.Command{host.StandbyCommand()}, backup.StandbyCommands())},
 		{"Releases on this server", host.UpgradeCommands()},
 		{"Verification by a node", slices.Concat(kyc.SessionCommands(), kyc.SessionReadCommands(),
 			[]cli.Command{kyc.PinsCommand()}, kyc.SubjectCommands())},

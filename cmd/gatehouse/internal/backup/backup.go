@@ -331,6 +331,7 @@ func describeBackup(b *api.Backup) string {
 			fmt.Fprintln(&w, a)
 		}
 	}
+	describeStandbys(&w, b)
 	if b.UncheckedNodes != nil {
 		fmt.Fprintf(&w, "Not checked, because they are down, sealed or of an older release: %s. Run 'gatehouse backup status' at each of them later.\n",
 			strings.Join(*b.UncheckedNodes, ", "))

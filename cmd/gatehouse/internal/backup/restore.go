@@ -110,22 +110,7 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
 	if asked.After(r.Erased.Add(time.Second)) && r.Loss == nil {
 		say("The backup ends before the time in --until, so this is its newest state.")
 	}
-	if l := r.Loss; l != nil {
-		until := ""
-		if !l.Until.IsZero() {
-			until = ", up to " + cli.FormatTime(l.Until) + ","
-		}
-		say("LOST: the backup had entries %d to %d%s that could not be restored: %s", l.From, l.To, until, l.Reason)
-		if len(l.Erased) > 0 {
-			say("The lost entries include requests to erase these subjects, who are back. Erase them again: %s", strings.Join(l.Erased, " "))
-		}
-	}
-	if r.MissingPictures > 0 {
-		say("LOST: the backup lacks %s of the restored records.", cli.Plural(r.MissingPictures, "picture"))
-	}
-	for _, name := range r.MissingPacks {
-		say("LOST: the backup lacks the model pack %s. Start the node with --models and its file, or retire the pack if it is not active.", name)
-	}
+	describeLosses(say, r)
 	if len(r.NotUndone) > 0 {
 		say("Not undone, or gone although you may need it:")
 		for _, item := range r.NotUndone {
@@ -149,4 +134,24 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
 	say("Never start a former node again.")
 	say("If people were erased after %s, they are back: repeat those erasures ('gatehouse subject erase').", cli.FormatTime(r.Erased))
 	return w.String()
+}
+
+// describeLosses says what the backup should have had and lacked.
+func describeLosses(say func(string, ...any), r *offline.RestoreResult) {
+	if l := r.Loss; l != nil {
+		until := ""
+		if !l.Until.IsZero() {
+			until = ", up to " + cli.FormatTime(l.Until) + ","
+		}
+		say("LOST: the backup had entries %d to %d%s that could not be restored: %s", l.From, l.To, until, l.Reason)
+		if len(l.Erased) > 0 {
+			say("The lost entries include requests to erase these subjects, who are back. Erase them again: %s", strings.Join(l.Erased, " "))
+		}
+	}
+	if r.MissingPictures > 0 {
+		say("LOST: the backup lacks %s of the restored records.", cli.Plural(r.MissingPictures, "picture"))
+	}
+	for _, name := range r.MissingPacks {
+		say("LOST: the backup lacks the model pack %s. Start the node with --models and its file, or retire the pack if it is not active.", name)
+	}
 }

@@ -139,8 +139,8 @@ Exit codes: 0 stopped on request; 1 failure; 2 wrong usage; 10 the disk is full;
 disk failed; 12 the log, state, keys or signed checkpoints are damaged or inconsistent
 ('gatehouse data check' shows details), or the node is already running and this is a
 copy of its data directory; 13 a newer release of gatehouse wrote an entry that this one
-does not know; 14 the node was removed from its cluster. After exit codes 12 to 14, a
-restart does not help.
+does not know; 14 the node was removed from its cluster; 15 a promoted standby has
+replaced the cluster. After exit codes 12 to 15, a restart does not help.
 
 Example:
   gatehouse run --data /var/lib/gatehouse --listen 0.0.0.0:8443 --name idv.bank.example`,
@@ -230,6 +230,7 @@ type runFlags struct {
 	level, format string
 	strict        bool     // refuse suspect values even if the node has run before
 	packOptional  bool     // accept a GPU without a CUDA pack, which the caller reports itself
+	standby       bool     // refuse a directory that is not, and never was, a standby's
 	tolerated     []string // suspect values that loadSettings accepted
 }
 
@@ -345,6 +346,9 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	if file := os.Getenv(clockOffsetVariable); file != "" {
 		log.Warn("the clock is shifted, for tests", "by", file)
 		r.config.Now = offsetClock(file)
+	}
+	if node, err := r.runStandby(ctx, c); !node {
+		return c.FailWithNodeCode(err)
 	}
 	n, err := appliance.New(r.config)
 	if err != nil {

@@ -1,0 +1,195 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"gatehouse/store/backup"
+	"gatehouse/store/blob"
+	"gatehouse/store/state"
+)
+
+const (
+	// pictureBatch is the number of pictures after which a scan turns to those that have just arrived.
+	pictureBatch = 256
+	// pictureFetches hides the latency of a file server.
+	pictureFetches = 8
+)
+
+// standbyPictures tracks which pictures a standby has yet to fetch or delete. That work has its own
+// goroutine, so that years of pictures do not hold up the log.
+type standbyPictures struct {
+	mu      sync.Mutex
+	changed map[string]bool // the state has begun or ceased to reference them
+	absent  map[string]bool // the backup had no intact copy
+	scan    bool            // all pictures are to be compared with the state
+	backlog int             // pictures that the running scan has yet to fetch
+	counted bool
+	err     error
+}
+
+func (p *standbyPictures) init() {
+	p.changed, p.absent, p.scan = map[string]bool{}, map[string]bool{}, true
+}
+
+func (p *standbyPictures) locked(do func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	do()
+}
+
+func (p *standbyPictures) update(names []string) {
+	p.locked(func() {
+		for _, name := range names {
+			p.changed[name] = true
+		}
+	})
+}
+
+func (p *standbyPictures) rescan() { p.locked(func() { p.scan = true }) }
+
+func (p *standbyPictures) status() (missing int, counted bool, err error) {
+	p.locked(func() { missing, counted, err = p.backlog+len(p.changed)+len(p.absent), p.counted, p.err })
+	return missing, counted, err
+}
+
+// runPictures keeps the standby's pictures and model packs equal to those that its state references.
+func (s *Standby) runPictures(ctx context.Context) {
+	p := &s.pictures
+	for round := 1; ; round++ {
+		var scan bool
+		p.locked(func() {
+			if scan, p.scan = p.scan, false; round%slowRounds == 0 { // the cluster may have written them since
+				maps.Copy(p.changed, p.absent)
+				clear(p.absent)
+			}
+		})
+		err := s.syncChangedPictures(ctx)
+		if err == nil && scan {
+			err = s.scanPictures(ctx)
+		}
+		if err != nil {
+			err = fmt.Errorf("the standby cannot fetch pictures: %w", err)
+		}
+		p.locked(func() { p.err, p.scan = err, p.scan || scan && err != nil })
+		wait := s.Every
+		if scan && err != nil {
+			wait *= slowRounds
+		}
+		if !pause(ctx, wait) {
+			return
+		}
+	}
+}
+
+func (s *Standby) syncChangedPictures(ctx context.Context) error {
+	var names []string
+	p := &s.pictures
+	p.locked(func() {
+		names = slices.Collect(maps.Keys(p.changed))
+		clear(p.changed)
+		p.backlog += len(names)
+	})
+	err := s.syncPictures(ctx, names)
+	if err != nil {
+		p.update(names)
+	}
+	p.locked(func() { p.backlog -= len(names) })
+	return err
+}
+
+// scanPictures deletes the pictures that the state no longer references, counts those that the standby lacks,
+// and fetches them.
+func (s *Standby) scanPictures(ctx context.Context) error {
+	p := &s.pictures
+	err := s.blobs.Walk(ctx, func(name string, _ int64) error { _, err := s.dropUnlessWanted(name); return err })
+	if err != nil {
+		return err
+	}
+	lacking := 0
+	if err := s.forEachLackingBatch(ctx, func(names []string) error { lacking += len(names); return nil }); err != nil {
+		return err
+	}
+	p.locked(func() { p.backlog, p.counted = lacking, true })
+	err = s.forEachLackingBatch(ctx, func(names []string) error {
+		if err := s.syncPictures(ctx, names); err != nil {
+			return err
+		}
+		p.locked(func() { p.backlog = max(0, p.backlog-len(names)) })
+		return s.syncChangedPictures(ctx)
+	})
+	if err == nil {
+		p.locked(func() { p.backlog = 0 })
+	}
+	return err
+}
+
+func (s *Standby) forEachLackingBatch(ctx context.Context, do func(names []string) error) error {
+	for after := ""; ctx.Err() == nil; {
+		names, err := s.state.BlobNames(after, pictureBatch)
+		if err != nil || len(names) == 0 {
+			return err
+		}
+		after = names[len(names)-1]
+		var lacking []string
+		for _, name := range names {
+			if _, has, err := s.blobs.Exists(name); err != nil {
+				return err
+			} else if !has {
+				lacking = append(lacking, name)
+			}
+		}
+		if err := do(lacking); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func (s *Standby) syncPictures(ctx context.Context, names []string) error {
+	fetches, ctx := errgroup.WithContext(ctx)
+	fetches.SetLimit(pictureFetches)
+	for _, name := range names {
+		fetches.Go(func() error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			absent, err := s.syncPicture(ctx, name)
+			s.pictures.locked(func() {
+				if delete(s.pictures.absent, name); absent {
+					s.pictures.absent[name] = true
+				}
+			})
+			return err
+		})
+	}
+	return fetches.Wait()
+}
+
+// syncPicture fetches or deletes one picture, and reports whether it is needed and the backup has no intact copy.
+func (s *Standby) syncPicture(ctx context.Context, name string) (absent bool, err error) {
+	if wanted, err := s.dropUnlessWanted(name); err != nil || !wanted {
+		return false, err
+	}
+	if _, has, err := s.blobs.Exists(name); err != nil || has {
+		return false, err
+	}
+	err = s.backup.archive.ReadPicture(ctx, name, func(f backup.File) error { return s.blobs.Import(ctx, name, f, f.Size) })
+	if backup.IsDataLoss(err) || errors.Is(err, blob.ErrMismatch) || errors.Is(err, blob.ErrEmpty) {
+		return true, nil
+	}
+	return false, err
+}
+
+func (s *Standby) dropUnlessWanted(name string) (wanted bool, err error) {
+	if err := s.state.View(func(v *state.View) error { wanted = v.HasBlob(name); return nil }); err != nil || wanted {
+		return wanted, err
+	}
+	return false, ignoreError(s.blobs.Remove(name), blob.ErrNotFound)
+}

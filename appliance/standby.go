@@ -1,0 +1,93 @@
+package appliance
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/health"
+	"gatehouse/appliance/web/https"
+)
+
+// RunStandby follows a backup in the standby's directory c.Data, and serves only probes and metrics on
+// c.Listen. It calls listening once it does. It returns nil when ctx ends, or the result of a promotion, after
+// which the same configuration opens a node.
+func RunStandby(ctx context.Context, c Config, listening func(address string)) (_ *offline.PromotionResult, err error) {
+	n, err := New(c) // for its defaults
+	if err != nil {
+		return nil, err
+	}
+	c = n.Config
+	// The settings of the future node are checked now, and not in the middle of a disaster.
+	if _, refusals := c.validate(); len(refusals) > 0 {
+		return nil, refusals[0]
+	}
+	s, err := offline.OpenStandby(ctx, offline.StandbyConfig{Data: c.Data, SealFile: c.SealFile, Reserve: c.Reserve, Every: c.BackupEvery / 5,
+		Watch: 6 * c.BackupEvery, Log: c.Log, Now: c.Now})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	cert, err := https.OpenCertificate(c.certificateConfig()) // clients can pin it before they need it
+	if err != nil {
+		return nil, err
+	}
+	server, err := https.Listen(c.Listen)
+	if err != nil {
+		return nil, err
+	}
+	defer server.Close()
+	server.Prepare(newStandbyHandler(s, c.Version), cert.TLSConfig(false), c.Log)
+	go func() {
+		if err := server.Serve(); err != nil {
+			c.Log.Error("the standby no longer serves its probes and metrics", "error", err)
+		}
+	}()
+	listening(server.Address())
+	return s.Run(ctx)
+}
+
+// newStandbyHandler answers every request but the probes and the metrics with 503, so that clients and load
+// balancers try the other site.
+func newStandbyHandler(s *offline.Standby, version string) http.Handler {
+	respond := func(status int, contentType, body string) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", contentType)
+			w.Header().Set("Cache-Control", "no-store")
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, body+"\n")
+		}
+	}
+	metrics := health.NewStandbyMetrics(version, func() (health.StandbyFigures, error) {
+		status, err := s.Status()
+		if err != nil {
+			return health.StandbyFigures{}, err
+		}
+		return health.StandbyFigures{Report: status.StandbyReport, Following: status.Condition == offline.Following}, nil
+	})
+	mux := http.NewServeMux()
+	mux.Handle("GET /livez", respond(http.StatusOK, "application/json", `{"alive":true}`))
+	mux.Handle("GET /readyz", respond(http.StatusServiceUnavailable, "application/json", `{"ready":false}`))
+	mux.Handle("/", respond(http.StatusServiceUnavailable, "application/problem+json", `{"type":"urn:gatehouse:problem:unavailable",`+
+		`"title":"Unavailable","status":503,"detail":"this server is a standby, and serves nobody until it is promoted","next":"use the primary site"}`))
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
+		scheme, key, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+		switch client, err := s.Authenticate(key); {
+		case err != nil || !strings.EqualFold(scheme, "Bearer"):
+			w.Header().Set("WWW-Authenticate", "Bearer")
+			http.Error(w, "the metrics need an API key of the cluster", http.StatusUnauthorized)
+		case !slices.ContainsFunc(access.RolesFor("getMetrics"), func(r access.Role) bool { return slices.Contains(client.Roles, string(r)) }):
+			http.Error(w, "the metrics need the role monitor", http.StatusForbidden)
+		case !s.IsPlatformTenant(client.Tenant):
+			http.Error(w, "only the tenant that runs the cluster sees a standby's metrics", http.StatusForbidden)
+		default:
+			metrics.ServeHTTP(w, r)
+		}
+	})
+	return mux
+}

@@ -1,0 +1,229 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/client"
+	"gatehouse/appliance/offline"
+	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/state"
+)
+
+// StandbyCommands returns the subcommands of 'gatehouse standby'.
+func StandbyCommands() []cli.Command {
+	return []cli.Command{standbyInitCommand(), standbyStatusCommand(), standbyApproveCommand(), standbyPromoteCommand(), standbyLostCommand(),
+		standbyRemoveCommand()}
+}
+
+// noApprovers is the advice if nobody could promote a standby.
+const noApprovers = "no two API keys of platform administrators count as two people: create one for each person ('gatehouse client create'); " +
+	"a key counts apart from its creator's after the cooling-off period, 24 hours by default"
+
+func standbyInitCommand() cli.Command {
+	return cli.Command{
+		Name: "standby init", Plain: true, Args: "--from DIR --keys-from DIR --data DIR", Summary: "create a standby from a backup",
+		Manual: `
+Restores the newest state of a backup into the new or empty directory --data, without
+taking the backup over. 'gatehouse standby' then keeps it up to date. The standby must be
+able to read both folders, and to write its status and the fence to them.
+
+The command asks for the recovery secret once. The standby needs it for each new key
+copy, and stores it encrypted, behind its own key file (--seal-file). Protect the
+standby as you protect a node and the safe together.
+
+If the backup has moved, or its secret or credentials have changed, stop the standby and
+run the command again on the same directory. It then keeps its data.
+
+Exit codes: 0 done; 1 refused, nothing was changed; 2 wrong usage; 12 the directory is not
+empty or cannot be used; 13 the backup needs a newer release.
+
+Example:
+  gatehouse standby init --from /mnt/backup --keys-from /mnt/keys --data /var/lib/gatehouse`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			var r offline.RestoreOptions
+			o := defineSource(fs, &r.Source)
+			fs.StringVar(&r.Data, "data", "", "the standby's `DIR`")
+			fs.StringVar(&r.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
+			name := fs.String("node-name", "", "`NAME` under which the cluster shows the standby (default: the host's name)")
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if r.Data == "" || len(args) > 0 {
+					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
+				}
+				if err := prepareSource(c, ctx, &r.Source, o); err != nil {
+					return err
+				}
+				if *name == "" && !datadir.IsStandby(r.Data) {
+					host, _ := os.Hostname() // without a name, the cluster shows the ID
+					*name = host[:min(len(host), state.MaxStandbyName)]
+				}
+				done, err := offline.InitStandby(ctx, r, *name, time.Now())
+				if err != nil {
+					return c.FailWithNodeCode(err)
+				}
+				if !done.Approvers {
+					c.Warn(noApprovers)
+				}
+				cli.Show(c, done, describeStandbyInit)
+				return nil
+			}
+		},
+	}
+}
+
+func describeStandbyInit(r *offline.StandbyInitResult) string {
+	text := fmt.Sprintf("The standby %s has its new backup and secret.\n", r.ID)
+	if !r.Updated {
+		text = fmt.Sprintf("The standby %s has the cluster %s up to %s (entry %d).\n", r.ID, r.Cluster, cli.FormatTime(r.Until), r.Index)
+	}
+	if r.SealFile != "" {
+		text += fmt.Sprintf("The key that unseals it is in %s.\n", r.SealFile)
+	}
+	return text + fmt.Sprintf("Start it: gatehouse standby --data %s\n", r.Data)
+}
+
+// defineStandbyDir defines --data for a command that talks to a running standby.
+func defineStandbyDir(fs *flag.FlagSet) *offline.StandbyControl {
+	s := &offline.StandbyControl{}
+	fs.StringVar(&s.Data, "data", "", "the running standby's `DIR`")
+	return s
+}
+
+func checkStandbyDir(s *offline.StandbyControl, args []string) error {
+	if s.Data == "" || len(args) > 0 {
+		return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
+	}
+	return nil
+}
+
+// failStandby gives the errors of a standby the exit codes that a node's would have.
+func failStandby(c *cli.Call, err error) error {
+	switch {
+	case errors.Is(err, offline.ErrNotApproved):
+		return c.FailWithCode(err, cli.ExitDenied)
+	case errors.Is(err, offline.ErrStandbyStopped):
+		return c.FailWithCode(err, cli.ExitUnavailable)
+	}
+	return err
+}
+
+// showIfPromoted prints the result of the promotion if the standby is gone because it has become a node.
+func showIfPromoted(c *cli.Call, dir string, err error) bool {
+	done, unread := offline.ReadPromotion(dir)
+	if !errors.Is(err, offline.ErrStandbyStopped) || unread != nil || datadir.IsStandby(dir) {
+		return false
+	}
+	cli.Show(c, done, describePromotion)
+	return true
+}
+
+func standbyStatusCommand() cli.Command {
+	return cli.Command{
+		Name: "standby status", Plain: true, Args: "--data DIR", Summary: "show a standby's lag, and whether it can be promoted",
+		Manual: `
+Asks the standby that runs on this server. Its condition is one of:
+
+  following  it has all that the backup has, and a cluster writes the backup
+  silent     it has all that the backup has, but nothing is added any more
+  behind     it is starting, or cannot read all of the backup
+
+The lag is the time since the standby last had all that a running cluster had backed up.
+It stays low while the cluster is idle, and grows when the cluster or its backup stops.
+After a promotion, the command prints the promotion's result again.
+
+Exit codes: 0 following, without a problem; 1 anything else; 5 the standby is not running.
+
+Example:
+  gatehouse standby status --data /var/lib/gatehouse`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			standby := defineStandbyDir(fs)
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if err := checkStandbyDir(standby, args); err != nil {
+					return err
+				}
+				s, err := standby.Status(ctx)
+				if showIfPromoted(c, standby.Data, err) {
+					return nil
+				} else if err != nil {
+					return failStandby(c, err)
+				}
+				if s.Condition != offline.Following || s.Problem != "" || !s.Approvers {
+					c.Exit = cli.ExitFailure
+				}
+				cli.Show(c, s, describeStandby)
+				return nil
+			}
+		},
+	}
+}
+
+func describeStandby(s *offline.StandbyStatus) string {
+	var w strings.Builder
+	cli.WriteField(&w, "standby", strings.TrimSpace(s.ID+" "+s.Name))
+	cli.WriteField(&w, "cluster", fmt.Sprintf("%s, epoch %d", s.Cluster, s.Branch))
+	cli.WriteField(&w, "data", s.Target)
+	cli.WriteField(&w, "keys", s.Keys)
+	cli.WriteField(&w, "condition", fmt.Sprintf("%s, %.0f s behind", s.Condition, s.LagSeconds))
+	cli.WriteField(&w, "log", fmt.Sprintf("up to %s (entry %d)", cli.FormatTime(s.Until), s.Index))
+	pictures := "not counted yet"
+	if s.PicturesCounted {
+		pictures = fmt.Sprintf("%d missing", s.PicturesMissing)
+	}
+	cli.WriteField(&w, "pictures", pictures)
+	promotion := "two platform administrators can promote it"
+	if !s.Approvers {
+		promotion = "IMPOSSIBLE: " + noApprovers
+	}
+	cli.WriteField(&w, "promotion", promotion)
+	writeApprovals(&w, s.Approvals)
+	if s.Problem != "" {
+		cli.WriteField(&w, "problem", s.Problem)
+	}
+	return w.String()
+}
+
+func standbyRemoveCommand() cli.Command {
+	return cli.Command{
+		Name: "standby remove", Online: true, Args: "STANDBY", Summary: "tell the cluster that a standby is gone for good",
+		Manual: `
+Ends the alarm about a standby that was given up. 'gatehouse backup status' shows its ID.
+Stop the standby a minute before, and destroy its directory and key file: they hold
+personal data and the recovery secret. Erasure certificates then name it as a removed
+disk, and no longer wait for it. If it is started again, it is added again.
+
+Role: platform_admin.
+
+Example:
+  gatehouse standby remove nod_01jb3k7x2m9q4r8t6v0w5y1z3c`,
+		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if err := cli.CheckArgs(args, "STANDBY"); err != nil {
+					return err
+				}
+				return cli.CallAndPrint(c, func(cl *client.Client) (*api.Backup, error) { return cl.RemoveStandby(ctx, args[0]) },
+					func(*api.Backup) string { return "The standby was removed. Destroy its directory and its key file.\n" })
+			}
+		},
+	}
+}
+
+// describeStandbys adds the standbys to the status of a backup.
+func describeStandbys(w *strings.Builder, b *api.Backup) {
+	for _, s := range cli.ValueOr(b.Standbys, nil) {
+		text := strings.TrimSpace(s.Id + " " + s.Name)
+		if s.LagSeconds != nil {
+			text += fmt.Sprintf(", %.0f s behind, %s missing", *s.LagSeconds, cli.Plural(cli.ValueOr(s.PicturesMissing, 0), "picture"))
+		}
+		if s.Error != nil {
+			text += ": " + *s.Error
+		}
+		cli.WriteField(w, "standby", text)
+	}
+}

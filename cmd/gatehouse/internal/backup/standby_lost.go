@@ -1,0 +1,89 @@
+package backup
+
+import (
+	"cmp"
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"gatehouse/appliance/offline"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+func standbyLostCommand() cli.Command {
+	return cli.Command{
+		Name: "standby lost", Plain: true, Args: "--data DIR [--after INDEX] [--erasures]", Summary: "list the work that a replaced node has and the new site lacks",
+		Manual: `
+Run it on a stopped node of the old site. It lists what the node accepted after the last
+entry of the promoted standby: sessions, decisions, erasures, holds, and changes of
+credentials and settings, by ID only. Repeat that work on the new site. Of several
+nodes' lists, the one that ends with the highest entry is complete. "unconfirmed" marks
+a request whose outcome the node never learned.
+
+A node that has seen the fence knows where the list begins. For any other node, give
+--after with the entry that the promotion printed.
+
+--erasures prints only the IDs of the erased subjects, one on each line.
+
+Example:
+  gatehouse standby lost --data /var/lib/gatehouse
+  gatehouse standby lost --data /var/lib/gatehouse --erasures > erased.txt`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			dir := fs.String("data", "", "the old node's `DIR`")
+			after := fs.Uint64("after", 0, "list the work after the entry `INDEX` (default: the fence's)")
+			tenant := fs.String("tenant", "", "list only the work of the tenant with this `ID`")
+			erasures := fs.Bool("erasures", false, "print only the IDs of the erased subjects")
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if *dir == "" || len(args) > 0 {
+					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
+				}
+				work, err := offline.ReadLostWork(ctx, *dir, *after)
+				if err != nil {
+					return c.FailWithNodeCode(err)
+				}
+				if *tenant != "" {
+					work.Items = slices.DeleteFunc(work.Items, func(item offline.WorkItem) bool { return item.Tenant != *tenant })
+				}
+				if !*erasures {
+					cli.Show(c, work, describeLostWork)
+					return nil
+				}
+				work.Items = append([]offline.WorkItem{}, work.Erasures()...)
+				cli.Show(c, work, func(work *offline.LostWork) string {
+					var w strings.Builder
+					for _, item := range work.Items {
+						fmt.Fprintln(&w, item.Subject)
+					}
+					return w.String()
+				})
+				return nil
+			}
+		},
+	}
+}
+
+func describeLostWork(work *offline.LostWork) string {
+	if len(work.Items) == 0 {
+		return fmt.Sprintf("This node has no work after entry %d; its last entry is %d.\n", work.After, work.Last)
+	}
+	var w strings.Builder
+	table := tabwriter.NewWriter(&w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "ENTRY\tTIME\tTENANT\tACTION\tOBJECT\tSUBJECT")
+	for _, item := range work.Items {
+		action := string(item.Action)
+		if item.Unconfirmed {
+			action += " (unconfirmed)"
+		}
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", item.Index, cli.FormatTime(item.At), cmp.Or(item.Tenant, "-"), action,
+			cmp.Or(item.Object, item.ObjectType, "-"), cmp.Or(item.Subject, "-"))
+	}
+	table.Flush()
+	fmt.Fprintf(&w, "The new site lacks %s of entries %d to %d.\n", cli.Plural(len(work.Items), "event"), work.After+1, work.Last)
+	if n := len(work.Erasures()); n > 0 {
+		fmt.Fprintf(&w, "Repeat %s there: --erasures prints the subjects.\n", cli.Plural(n, "erasure"))
+	}
+	return w.String()
+}
