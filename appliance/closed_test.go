@@ -267,7 +267,7 @@ func TestNothingWithoutAgreement(t *testing.T) {
 		})
 	}))
 	// unsealNode needs a sealed node, below. The others need a backup, whose own events would change the state.
-	routes := except(audited(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup")
+	routes := except(audited(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup", "removeStandby")
 	if len(routes) < 28 {
 		t.Fatalf("only %d routes", len(routes))
 	}

@@ -71,10 +71,11 @@ func newStandbyHandler(s *offline.Standby, version string) http.Handler {
 		return health.StandbyFigures{Report: status.StandbyReport, Following: status.Condition == offline.Following}, nil
 	})
 	mux := http.NewServeMux()
-	mux.Handle("GET /livez", respond(http.StatusOK, "application/json", `{"alive":true}`))
-	mux.Handle("GET /readyz", respond(http.StatusServiceUnavailable, "application/json", `{"ready":false}`))
+	mux.Handle("GET /livez", respond(http.StatusOK, "text/plain; charset=utf-8", "ok"))
+	mux.Handle("GET /readyz", respond(http.StatusServiceUnavailable, "application/json", `{"checks":[],"ready":false}`))
 	mux.Handle("/", respond(http.StatusServiceUnavailable, "application/problem+json", `{"type":"urn:gatehouse:problem:unavailable",`+
-		`"title":"Unavailable","status":503,"detail":"this server is a standby, and serves nobody until it is promoted","next":"use the primary site"}`))
+		`"title":"The cluster cannot answer now","status":503,`+
+		`"detail":"this server is a standby, and serves nobody until it is promoted","next":"use the primary site"}`))
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
 		scheme, key, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 		switch client, err := s.Authenticate(key); {

@@ -850,6 +850,7 @@ paths:
       operationId: removeStandby
       x-roles: [platform_admin]
       x-audit: backup.standby
+      x-client: RemoveStandby
       tags: [administration]
       summary: Stop waiting for a standby that was given up
       description: The standby must not have reported for a minute. Erasure certificates then name it as a removed disk. If it reports again, it is added again.

@@ -176,10 +176,8 @@ func (c *Cluster) Stop(t testing.TB, n *Node) {
 
 // Ended stops a node. If the node had already exited, it returns the cause.
 func (c *Cluster) Ended(n *Node) error {
-	stop := n.stop
-	n.stop = func() error { return nil }
 	c.down[n] = true
-	return stop()
+	return n.End()
 }
 
 // StartAgain starts a stopped node. It does not wait until the node serves.

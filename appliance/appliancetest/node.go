@@ -140,6 +140,13 @@ func (n *Node) Restart(t testing.TB, meanwhile func()) {
 	n.run(t)
 }
 
+// End stops the node for the rest of the test. It returns the cause if the node had exited by itself.
+func (n *Node) End() error {
+	stop := n.stop
+	n.stop = func() error { return nil }
+	return stop()
+}
+
 // RestartAfterFailure is like Restart for a node that has exited by itself. It returns the cause.
 func (n *Node) RestartAfterFailure(t testing.TB, meanwhile func()) error {
 	t.Helper()

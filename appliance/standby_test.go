@@ -1,0 +1,501 @@
+package appliance_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/keyrotation"
+	"gatehouse/store/audit"
+	"gatehouse/store/backup"
+	"gatehouse/store/testwait"
+)
+
+// site is a standby that runs in this process.
+type site struct {
+	offline.StandbyControl
+	id, address string
+	config      appliance.Config
+	stop        func() (*offline.PromotionResult, error)
+}
+
+func renewsSoon(c *appliance.Config) {
+	c.Renewals = keyrotation.Schedule{Every: 50 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
+}
+
+// withApprovers returns a node with a backup, and the keys of two people who may promote its standby.
+func withApprovers(t *testing.T, options ...appliancetest.Option) (*saved, [2]*appliancetest.Client) {
+	t.Helper()
+	n := backedUp(t, options...)
+	people := [2]*appliancetest.Client{n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)}
+	n.until(t)
+	return n, people
+}
+
+func newSite(t *testing.T, of *saved, changes ...func(*appliance.Config)) *site {
+	t.Helper()
+	s := &site{config: of.Configuration()}
+	s.Data = filepath.Join(t.TempDir(), "standby")
+	s.config.Data, s.config.Log = s.Data, slog.New(slog.DiscardHandler)
+	for _, change := range changes {
+		change(&s.config)
+	}
+	made, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: of.from, Data: s.Data}, "second site", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.id = made.ID
+	s.start(t)
+	return s
+}
+
+func (s *site) start(t *testing.T) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	listening, ended := make(chan string, 1), make(chan struct{})
+	var promoted *offline.PromotionResult
+	var err error
+	go func() {
+		defer close(ended)
+		promoted, err = appliance.RunStandby(ctx, s.config, func(address string) { listening <- address })
+	}()
+	stop := sync.OnceValues(func() (*offline.PromotionResult, error) { cancel(); <-ended; return promoted, err })
+	s.stop = stop
+	t.Cleanup(func() { stop() })
+	select {
+	case s.address = <-listening:
+	case <-ended:
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// await returns the first status that is as wanted.
+func (s *site) await(t *testing.T, wanted func(*offline.StandbyStatus) bool) (status *offline.StandbyStatus) {
+	t.Helper()
+	var err error
+	testwait.Until(t, func() bool {
+		status, err = s.Status(t.Context())
+		return err == nil && wanted(status)
+	}, func() string { return fmt.Sprintf("%+v, %v", status, err) })
+	return status
+}
+
+// awaitAll waits until the standby has all that the node has now.
+func (s *site) awaitAll(t *testing.T, n *saved) {
+	t.Helper()
+	want := n.in.Applied()
+	s.await(t, func(s *offline.StandbyStatus) bool {
+		return s.Index >= want && s.Condition == offline.Following && s.PicturesCounted && s.PicturesMissing == 0 && s.Problem == ""
+	})
+}
+
+func (s *site) awaitProblem(t *testing.T, text string) *offline.StandbyStatus {
+	t.Helper()
+	return s.await(t, func(s *offline.StandbyStatus) bool { return strings.Contains(s.Problem, text) })
+}
+
+func (s *site) approve(t *testing.T, oldSite string, people ...*appliancetest.Client) {
+	t.Helper()
+	s.await(t, func(*offline.StandbyStatus) bool { return true })
+	for _, p := range people {
+		if _, err := s.Approve(t.Context(), p.Key, oldSite); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func (s *site) refuses(t *testing.T, opts offline.PromoteOptions, reason string) {
+	t.Helper()
+	if _, err := s.Promote(t.Context(), opts); err == nil || !strings.Contains(err.Error(), reason) {
+		t.Fatalf("promotion: %v, want %q", err, reason)
+	}
+}
+
+// promote promotes the standby, and starts the node that it has become.
+func (s *site) promote(t *testing.T, opts offline.PromoteOptions, old *saved) (*saved, *offline.PromotionResult) {
+	t.Helper()
+	r, err := s.Promote(t.Context(), opts)
+	if _, stopped := s.stop(); err != nil || stopped != nil {
+		t.Fatal(err, stopped)
+	}
+	return s.openNode(t, old), r
+}
+
+func (s *site) openNode(t *testing.T, old *saved) *saved {
+	t.Helper()
+	n := &saved{from: old.from}
+	n.Node = appliancetest.Open(t, appliancetest.Opened(func(in *appliance.Node) { n.in = in }), appliancetest.Config(func(c *appliance.Config) {
+		log := c.Log
+		*c = s.config
+		c.Log = log
+	}))
+	n.Data, n.Home = s.Data, &appliancetest.Tenant{ID: old.Home.ID, Admin: n.At(old.Home.Admin)}
+	return n
+}
+
+func (s *site) get(t *testing.T, path, key string) (int, string) {
+	t.Helper()
+	pem, err := os.ReadFile(filepath.Join(s.Data, "tls", "cert.pem"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	r, _ := http.NewRequestWithContext(t.Context(), "GET", "https://"+s.address+path, nil)
+	r.Header.Set("Authorization", "Bearer "+key)
+	a, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}).RoundTrip(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Body.Close()
+	body, _ := io.ReadAll(a.Body)
+	return a.StatusCode, string(body)
+}
+
+func awaitFile(t *testing.T, path string) {
+	t.Helper()
+	testwait.For(t, path, func() bool { _, err := os.Stat(path); return err == nil })
+}
+
+// awaitFenced waits until the node has stopped for good, and checks that it does not start again.
+func awaitFenced(t *testing.T, n *appliancetest.Node) *offline.LostWork {
+	t.Helper()
+	awaitFile(t, filepath.Join(n.Data, offline.LostWorkFile))
+	if err := n.End(); appliance.ExitCode(err) != appliance.ExitFenced {
+		t.Fatalf("the old node ended with %v", err)
+	}
+	again, err := appliance.New(n.Configuration())
+	if err == nil {
+		err = again.Open(t.Context())
+	}
+	if appliance.ExitCode(err) != appliance.ExitFenced {
+		t.Fatalf("the old node started again: %v", err)
+	}
+	work, err := offline.ReadLostWork(t.Context(), n.Data, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return work
+}
+
+func subjectOf(t *testing.T, op *appliancetest.Client, session string) string {
+	t.Helper()
+	return op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200).Text(t, "subject")
+}
+
+func standbysOf(t *testing.T, n *saved) []api.Standby {
+	t.Helper()
+	var b api.Backup
+	n.Home.Admin.Do(t, "GET", "/v1/backup", nil).Want(t, 200).JSON(t, &b)
+	if b.Standbys == nil {
+		return nil
+	}
+	return *b.Standbys
+}
+
+// linked gives a site its own paths to the backup, so that a test can cut it off.
+func linked(t *testing.T, from offline.Source) (own offline.Source, dir string) {
+	t.Helper()
+	dir = filepath.Join(t.TempDir(), "mounts")
+	own = offline.Source{Target: filepath.Join(dir, "data"), Keys: filepath.Join(dir, "keys"), Secret: from.Secret}
+	if err := errors.Join(os.Mkdir(dir, 0o700), os.Symlink(from.Target, own.Target), os.Symlink(from.Keys, own.Keys)); err != nil {
+		t.Fatal(err)
+	}
+	return own, dir
+}
+
+// The old site is cut off but keeps working, the standby takes over, and the old site stops when it is
+// reconnected. Then the same procedure leads back.
+func TestStandbyTakesOverAndHandsBack(t *testing.T) {
+	a := &saved{from: newSource(t)}
+	a.Node = appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(savesSoon), appliancetest.Opened(func(in *appliance.Node) { a.in = in }))
+	own, mounts := linked(t, a.from)
+	enableAt(t, a.Home.Admin, own, false).Want(t, 200)
+	first, second := a.Home.NewKey(t, access.PlatformAdmin), a.Home.NewKey(t, access.PlatformAdmin)
+	revoked := a.Home.NewKey(t, access.PlatformAdmin)
+	op, office := a.Home.Key(t, access.Operator), a.Home.Key(t, access.Compliance)
+	before := op.Filled(t)
+	a.until(t)
+	b, rival := newSite(t, a), newSite(t, a)
+	after := op.Filled(t)
+	erased := subjectOf(t, op, after)
+	b.awaitAll(t, a)
+	if got, want := len(files(t, filepath.Join(b.Data, "blobs"))), len(files(t, filepath.Join(a.Data, "blobs"))); got != want {
+		t.Errorf("the standby has %d pictures, want %d", got, want)
+	}
+	for _, r := range []struct {
+		path, key string
+		status    int
+	}{{"/livez", "", 200}, {"/readyz", "", 503}, {"/v1/sessions/" + before, op.Key, 503}, {"/metrics", "", 401}, {"/metrics", op.Key, 403}} {
+		if status, body := b.get(t, r.path, r.key); status != r.status {
+			t.Errorf("%s: %d %s", r.path, status, body)
+		}
+	}
+	if _, body := b.get(t, "/metrics", first.Key); !strings.Contains(body, "\ngatehouse_standby_promotable 1\n") {
+		t.Error(body)
+	}
+
+	b.refuses(t, offline.PromoteOptions{}, "has 0")
+	if _, err := b.Approve(t.Context(), op.Key, backup.OldSiteStopped); !errors.Is(err, offline.ErrNotApproved) {
+		t.Errorf("an operator approved: %v", err)
+	}
+	b.approve(t, backup.OldSiteIsolated, revoked, revoked)
+	b.refuses(t, offline.PromoteOptions{}, "has 1")
+	b.approve(t, backup.OldSiteIsolated, a.Home.Admin)
+	b.refuses(t, offline.PromoteOptions{}, "do not count as two people") // the administrator has just issued the other key
+	a.Home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
+	b.awaitAll(t, a)
+	b.refuses(t, offline.PromoteOptions{}, "has 1")
+
+	rename(t, mounts, mounts+".cut")
+	a.says(t, "mounted")
+	lost := op.Create(t)
+	office.Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)
+	if s := b.awaitProblem(t, "has not changed"); s.Condition != offline.Silent {
+		t.Errorf("%+v", s)
+	}
+	b.approve(t, backup.OldSiteStopped, first, second)
+	rival.approve(t, backup.OldSiteIsolated, first, second)
+	r, err := b.Promote(t.Context(), offline.PromoteOptions{})
+	if _, stopped := b.stop(); err != nil || stopped != nil || !r.Fenced || r.Epoch != 2 || r.Loss != nil {
+		t.Fatalf("%+v, %v, %v", r, err, stopped)
+	}
+	rival.refuses(t, offline.PromoteOptions{}, "was promoted first")
+	nb := b.openNode(t, a)
+	nb.At(op).Do(t, "GET", "/v1/sessions/"+lost, nil).Refused(t, "not-found")
+	nb.At(op).Do(t, "POST", "/v1/sessions/"+before+"/submit?wait=30s", nil).Want(t, 200)
+	leaves := nb.Home.NewKey(t, access.Auditor, access.PlatformAdmin).Leaves(t, "system")
+	if !slices.ContainsFunc(leaves, func(l appliancetest.Leaf) bool {
+		return l.Action == string(audit.BackupPromote) && l.Data["first_approver"] == second.ID && l.Data["second_approver"] == first.ID
+	}) {
+		t.Errorf("the audit log does not name the approvers: %+v", leaves)
+	}
+
+	rename(t, mounts+".cut", mounts)
+	work := awaitFenced(t, a.Node)
+	lists := func(action audit.Action, object string) bool {
+		return slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Action == action && i.Object == object && i.Tenant == a.Home.ID })
+	}
+	if e := work.Erasures(); work.After != r.Index || !lists(audit.SessionCreate, lost) || lists(audit.SessionCreate, after) || len(e) != 1 || e[0].Subject != erased {
+		t.Errorf("lost work after entry %d: %+v", r.Index, work)
+	}
+	nb.At(office).Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)
+
+	// The other standby follows the new site, and its approvals were about the old one.
+	latest := nb.At(op).Create(t)
+	rival.awaitAll(t, nb)
+	rival.refuses(t, offline.PromoteOptions{}, "has 0")
+	testwait.For(t, "the new site to know only the other standby", func() bool {
+		all := standbysOf(t, nb)
+		return len(all) == 1 && all[0].Id == rival.id && all[0].LagSeconds != nil
+	})
+
+	back := newSite(t, nb, func(c *appliance.Config) { c.BackupEvery = 5 * time.Second }) // it watches for long enough on a busy machine
+	back.approve(t, backup.OldSiteStopped, first, second)
+	back.refuses(t, offline.PromoteOptions{}, "the old site has not stopped")
+	back.approve(t, backup.OldSiteIsolated, first, second)
+	na, r := back.promote(t, offline.PromoteOptions{}, nb)
+	awaitFenced(t, nb.Node)
+	if na.At(op).Do(t, "GET", "/v1/sessions/"+latest, nil).Want(t, 200); r.Epoch != 3 {
+		t.Errorf("%+v", r)
+	}
+	if err := na.End(); err != nil {
+		t.Fatal(err)
+	}
+	if report, err := offline.Check(t.Context(), na.Data, func(string, int, int) {}); err != nil || len(report.Findings) > 0 {
+		t.Errorf("%+v, %v", report, err)
+	}
+}
+
+// An erasure reaches the standby's keys and pictures, and the certificate waits for that.
+func TestStandbyErases(t *testing.T) {
+	for name, options := range map[string][]appliancetest.Option{"single node": nil, "cluster": {appliancetest.Port()}} {
+		t.Run(name, func(t *testing.T) {
+			n, _ := withApprovers(t, append(options, appliancetest.Config(renewsSoon))...)
+			op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+			gone := subjectOf(t, op, op.Filled(t))
+			s := newSite(t, n)
+			s.awaitAll(t, n)
+			testwait.For(t, "the cluster to know the standby", func() bool { return len(standbysOf(t, n)) == 1 })
+			s.stop()
+			read := func(path string) string { b, _ := os.ReadFile(path); return string(b) }
+			oldKey := read(s.Data + ".seal")
+
+			office.Do(t, "DELETE", "/v1/subjects/"+gone+"?reason=legal", nil).Want(t, 200)
+			var note string
+			awaitNote := func(wanted func() bool) {
+				t.Helper()
+				testwait.Until(t, func() bool {
+					note = office.Do(t, "GET", "/v1/subjects/"+gone+"/certificate", nil).Want(t, 200).Text(t, "note")
+					return wanted()
+				}, func() string { return note })
+			}
+			awaitNote(func() bool { return !strings.Contains(note, "\nkeys pending\n") })
+			if !strings.Contains(note, "\nnode "+s.id+" pending\n") {
+				t.Errorf("the certificate does not wait for the standby:\n%s", note)
+			}
+			testwait.For(t, "the removal", func() bool { return n.Home.Admin.Do(t, "DELETE", "/v1/backup/standbys/"+s.id, nil).Status == 200 })
+			awaitNote(func() bool { return strings.Contains(note, "\nremoved "+s.id+" 2") })
+			n.Home.Admin.Do(t, "DELETE", "/v1/backup/standbys/"+s.id, nil).Refused(t, "not-found")
+
+			s.start(t)
+			awaitNote(func() bool { return strings.Contains(note, "\nnode "+s.id+" 2") })
+			testwait.For(t, "the standby to have the cluster's key-ring, and no picture", func() bool {
+				return read(filepath.Join(s.Data, "keyring")) == read(filepath.Join(n.Data, "keyring")) && len(files(t, filepath.Join(s.Data, "blobs"))) == 0
+			})
+			if read(s.Data+".seal") == oldKey {
+				t.Error("the standby's key file still opens old copies of its keys")
+			}
+			// Its stored secret survives the replacement of every key.
+			ring := read(filepath.Join(n.Data, "keyring"))
+			n.Home.Admin.Do(t, "POST", "/v1/keys/rotate", nil)
+			testwait.For(t, "the standby to follow the rotation", func() bool {
+				own := read(filepath.Join(s.Data, "keyring"))
+				return own != ring && own == read(filepath.Join(n.Data, "keyring"))
+			})
+			s.stop()
+			s.start(t)
+			s.awaitAll(t, n)
+		})
+	}
+}
+
+func TestStandbySurvivesItsBackup(t *testing.T) {
+	n, people := withApprovers(t)
+	op := n.Home.Key(t, access.Operator)
+	own, mounts := linked(t, n.from)
+	s := newSite(t, &saved{Node: n.Node, from: own})
+	s.awaitAll(t, n)
+
+	// A forged fence stops nobody.
+	forged := filepath.Join(n.from.Target, "fence", fmt.Sprintf("%020d", 2))
+	if err := errors.Join(os.Mkdir(filepath.Dir(forged), 0o700), os.WriteFile(forged, []byte("gatehouse fence 1\n{\"epoch\":2}\n"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	testwait.For(t, "the alarm", func() bool { return strings.Contains(n.Log(), "fence_invalid") })
+
+	// The standby asks for a new copy of the state if it meets a damaged piece.
+	rename(t, mounts, mounts+".cut")
+	good := s.awaitProblem(t, "the backup cannot be read").Index
+	op.Create(t)
+	n.until(t)
+	for _, path := range files(t, filepath.Join(n.from.Target, "log")) {
+		var first, last uint64
+		if _, err := fmt.Sscanf(strings.Replace(filepath.Base(path), "-", " ", 1), "%d %d", &first, &last); err == nil && last > good {
+			if err := os.Truncate(path, 60); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	kept := op.Filled(t)
+	rename(t, mounts+".cut", mounts)
+	s.awaitAll(t, n)
+
+	// A new recovery secret needs init again.
+	own.Secret = newSecret(t)
+	n.Home.Admin.Do(t, "PUT", "/v1/backup/secret", appliancetest.JSON(map[string]string{"secret": own.Secret})).Want(t, 200)
+	s.awaitProblem(t, "recovery secret was changed")
+	s.approve(t, backup.OldSiteIsolated, people[:]...)
+	s.refuses(t, offline.PromoteOptions{}, "recovery secret was changed")
+	s.stop()
+	if r, err := offline.InitStandby(t.Context(), offline.RestoreOptions{Source: own, Data: s.Data}, "", time.Now()); err != nil || !r.Updated {
+		t.Fatal(r, err)
+	}
+	s.start(t)
+	s.awaitAll(t, n)
+
+	// It starts, and can be promoted, with the backup lost too.
+	s.stop()
+	rename(t, mounts, mounts+".cut")
+	s.start(t)
+	s.approve(t, backup.OldSiteStopped, people[:]...)
+	s.refuses(t, offline.PromoteOptions{}, "--without-backup")
+	promoted, r := s.promote(t, offline.PromoteOptions{WithoutBackup: true}, n)
+	if r.Fenced || r.ReadOnly == "" {
+		t.Errorf("%+v", r)
+	}
+	promoted.At(op).Do(t, "POST", "/v1/sessions/"+kept+"/submit?wait=30s", nil).Want(t, 200) // it has the pictures itself
+	late := op.Create(t)
+	if err := n.End(); err != nil {
+		t.Fatal(err)
+	}
+	work, err := offline.ReadLostWork(t.Context(), n.Data, r.Index)
+	if err != nil || !slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == late }) {
+		t.Errorf("%+v, %v", work, err)
+	}
+}
+
+// A promotion that fails at its last step is completed by the next start. An old node that was down meanwhile
+// finds the fence before it serves.
+func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
+	n, people := withApprovers(t, appliancetest.Port())
+	session := n.Home.Key(t, access.Operator).Create(t)
+	s := newSite(t, n)
+	s.awaitAll(t, n)
+	if err := n.End(); err != nil {
+		t.Fatal(err)
+	}
+	obstacle := filepath.Join(s.Data, "node.json")
+	if err := os.MkdirAll(filepath.Join(obstacle, "in the way"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	s.approve(t, backup.OldSiteStopped, people[:]...)
+	s.refuses(t, offline.PromoteOptions{}, "continues when the standby is started again")
+	s.stop()
+	if err := os.RemoveAll(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := appliance.RunStandby(t.Context(), s.config, func(string) {}); err != nil || r.Epoch != 2 || r.ReadOnly != "" {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	promoted := s.openNode(t, n)
+	promoted.At(n.Home.Key(t, access.Operator)).Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
+	promoted.until(t)
+	mustVerify(t, n.from, 0)
+
+	old, err := appliance.New(n.Configuration())
+	if err == nil {
+		err = old.Open(t.Context())
+	}
+	if appliance.ExitCode(err) != appliance.ExitFenced {
+		t.Errorf("the old node started: %v", err)
+	}
+}
+
+func TestFenceStopsEveryNode(t *testing.T) {
+	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
+	n := &saved{Node: c.Nodes[0], in: c.Nodes[0].Appliance()}
+	people := []*appliancetest.Client{n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)}
+	n.from = enabled(t, n.Node, t.TempDir(), t.TempDir())
+	n.until(t)
+	s := newSite(t, n, func(c *appliance.Config) { c.Peer, c.PeerListen = "127.0.0.1:1", "127.0.0.1:0" })
+	s.approve(t, backup.OldSiteIsolated, people...)
+	promoted, r := s.promote(t, offline.PromoteOptions{}, n)
+	if len(r.Former) != 2 {
+		t.Errorf("%+v", r)
+	}
+	for _, old := range c.Nodes {
+		awaitFenced(t, old)
+	}
+	promoted.Serving(t)
+	promoted.Home.NewKey(t, access.Operator)
+}
