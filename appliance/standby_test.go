@@ -293,7 +293,9 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	rename(t, mounts+".cut", mounts)
 	work := awaitFenced(t, a.Node)
 	lists := func(action audit.Action, object string) bool {
-		return slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Action == action && i.Object == object && i.Tenant == a.Home.ID })
+		return slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool {
+			return i.Action == action && i.Object == object && i.Tenant == a.Home.ID
+		})
 	}
 	if e := work.Erasures(); work.After != r.Index || !lists(audit.SessionCreate, lost) || lists(audit.SessionCreate, after) || len(e) != 1 || e[0].Subject != erased {
 		t.Errorf("lost work after entry %d: %+v", r.Index, work)

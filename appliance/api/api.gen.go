@@ -1337,6 +1337,9 @@ type Backup struct {
 	Running *bool   `json:"running,omitempty"`
 	Second  *Backup `json:"second,omitempty"`
 
+	// Standbys The standbys that follow either backup
+	Standbys *[]Standby `json:"standbys,omitempty"`
+
 	// StateCopiedAt When the newest copy of the state was written
 	StateCopiedAt *time.Time `json:"state_copied_at,omitempty"`
 	Target        *string    `json:"target,omitempty"`
@@ -4093,6 +4096,26 @@ type SlotRequest struct {
 	Path      *string `json:"path,omitempty"`
 	Shares    *int    `json:"shares,omitempty"`
 	Threshold *int    `json:"threshold,omitempty"`
+}
+
+// Standby defines model for Standby.
+type Standby struct {
+	// Error Why it is late, or could not be promoted
+	Error *string `json:"error,omitempty"`
+	Id    string  `json:"id"`
+
+	// Index The newest log entry that it has verified
+	Index *int64 `json:"index,omitempty"`
+
+	// LagSeconds Time since it last had all that was backed up. Absent if this node has read no status of it
+	LagSeconds *float64 `json:"lag_seconds,omitempty"`
+	Name       string   `json:"name"`
+
+	// PicturesMissing Pictures that it has not fetched
+	PicturesMissing *int `json:"pictures_missing,omitempty"`
+
+	// Since When the cluster first noticed it
+	Since time.Time `json:"since"`
 }
 
 // Statistics defines model for Statistics.

@@ -265,7 +265,7 @@ func UnknownIDs() map[string]string {
 		"case": id.New(id.Case, now, rand.Reader), "slot": "document_front", "seq": "0", "seal": "nothing",
 		"held": id.New(id.Subject, now, rand.Reader), "connector": "registry",
 		"standby": id.New(id.Node, now, rand.Reader),
-		"member": id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none", "list": "nothing", "version": id.New(id.List, now, rand.Reader)}
+		"member":  id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none", "list": "nothing", "version": id.New(id.List, now, rand.Reader)}
 }
 
 // Witness returns a log witness, whose key a policy may pin.

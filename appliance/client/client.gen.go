@@ -164,6 +164,11 @@ func (c *Client) Backup(ctx context.Context) (*api.Backup, error) {
 	return doJSON[api.Backup](ctx, c, request{method: http.MethodGet, path: []string{"v1", "backup"}})
 }
 
+// RemoveStandby calls DELETE /v1/backup/standbys/{standby}: Stop waiting for a standby that was given up.
+func (c *Client) RemoveStandby(ctx context.Context, standby string) (*api.Backup, error) {
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "backup", "standbys", standby}})
+}
+
 // ResizeMember calls PUT /v1/cluster/members/{member}/capacity: Change the workers or devices of a running node.
 func (c *Client) ResizeMember(ctx context.Context, member string, body api.CapacityChange) (*api.Sizing, error) {
 	r, err := request{method: http.MethodPut, path: []string{"v1", "cluster", "members", member, "capacity"}}.withJSON(body)

@@ -59,7 +59,7 @@ func (p *standbyPictures) status() (missing int, counted bool, err error) {
 	return missing, counted, err
 }
 
-// runPictures keeps the standby's pictures and model packs equal to those that its state references.
+// runPictures keeps the standby's pictures and model packs equal to those that a node must keep.
 func (s *Standby) runPictures(ctx context.Context) {
 	p := &s.pictures
 	for round := 1; ; round++ {
@@ -132,7 +132,7 @@ func (s *Standby) scanPictures(ctx context.Context) error {
 
 func (s *Standby) forEachLackingBatch(ctx context.Context, do func(names []string) error) error {
 	for after := ""; ctx.Err() == nil; {
-		names, err := s.state.BlobNames(after, pictureBatch)
+		names, err := s.state.LocalBlobNames(after, pictureBatch)
 		if err != nil || len(names) == 0 {
 			return err
 		}
@@ -188,7 +188,7 @@ func (s *Standby) syncPicture(ctx context.Context, name string) (absent bool, er
 }
 
 func (s *Standby) dropUnlessWanted(name string) (wanted bool, err error) {
-	if err := s.state.View(func(v *state.View) error { wanted = v.HasBlob(name); return nil }); err != nil || wanted {
+	if err := s.state.View(func(v *state.View) error { wanted = v.IsLocalBlob(name); return nil }); err != nil || wanted {
 		return wanted, err
 	}
 	return false, ignoreError(s.blobs.Remove(name), blob.ErrNotFound)

@@ -83,6 +83,9 @@ const (
 	Type_MOVE_PICTURES           Type = 211 // they are in a tier's target now, or back on the nodes
 	Type_SETTLE_TIER             Type = 212 // they were deleted from a target
 	Type_REPORT_TIER             Type = 213 // what the leader has found there
+	Type_NOTE_STANDBY            Type = 206 // a standby follows the backup, or has wiped erased data
+	Type_REMOVE_STANDBY          Type = 207 // it was given up, or promoted
+	Type_FENCE                   Type = 208 // a standby has replaced this cluster, whose nodes must stop
 	Type_RENEW_SHARDS            Type = 61  // their people get other keys, so that earlier ones can end
 	Type_REWRAP_SUBJECTS         Type = 62  // some of them have
 	Type_END_RENEWAL             Type = 63  // the earlier keys are destroyed
@@ -194,6 +197,9 @@ var (
 		211: "MOVE_PICTURES",
 		212: "SETTLE_TIER",
 		213: "REPORT_TIER",
+		206: "NOTE_STANDBY",
+		207: "REMOVE_STANDBY",
+		208: "FENCE",
 		61:  "RENEW_SHARDS",
 		62:  "REWRAP_SUBJECTS",
 		63:  "END_RENEWAL",
@@ -302,6 +308,9 @@ var (
 		"MOVE_PICTURES":           211,
 		"SETTLE_TIER":             212,
 		"REPORT_TIER":             213,
+		"NOTE_STANDBY":            206,
+		"REMOVE_STANDBY":          207,
+		"FENCE":                   208,
 		"RENEW_SHARDS":            61,
 		"REWRAP_SUBJECTS":         62,
 		"END_RENEWAL":             63,
@@ -13825,6 +13834,315 @@ func (x *TierReport) GetLost() int64 {
 	return 0
 }
 
+// Standby is a server that follows the backup, and so holds a copy of the state and the keys.
+type Standby struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	SinceNs       int64                  `protobuf:"varint,3,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"`
+	WipedUntil    uint64                 `protobuf:"varint,4,opt,name=wiped_until,json=wipedUntil,proto3" json:"wiped_until,omitempty"` // it has nothing left of those who were erased up to this entry
+	WipedNs       int64                  `protobuf:"varint,5,opt,name=wiped_ns,json=wipedNs,proto3" json:"wiped_ns,omitempty"`          // when the cluster learned that
+	RemovedNs     int64                  `protobuf:"varint,6,opt,name=removed_ns,json=removedNs,proto3" json:"removed_ns,omitempty"`
+	LastReportNs  int64                  `protobuf:"varint,7,opt,name=last_report_ns,json=lastReportNs,proto3" json:"last_report_ns,omitempty"` // of a removed standby, by its own clock; a later report brings it back
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Standby) Reset() {
+	*x = Standby{}
+	mi := &file_command_proto_msgTypes[179]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Standby) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Standby) ProtoMessage() {}
+
+func (x *Standby) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[179]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Standby.ProtoReflect.Descriptor instead.
+func (*Standby) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{179}
+}
+
+func (x *Standby) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Standby) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Standby) GetSinceNs() int64 {
+	if x != nil {
+		return x.SinceNs
+	}
+	return 0
+}
+
+func (x *Standby) GetWipedUntil() uint64 {
+	if x != nil {
+		return x.WipedUntil
+	}
+	return 0
+}
+
+func (x *Standby) GetWipedNs() int64 {
+	if x != nil {
+		return x.WipedNs
+	}
+	return 0
+}
+
+func (x *Standby) GetRemovedNs() int64 {
+	if x != nil {
+		return x.RemovedNs
+	}
+	return 0
+}
+
+func (x *Standby) GetLastReportNs() int64 {
+	if x != nil {
+		return x.LastReportNs
+	}
+	return 0
+}
+
+type Standbys struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	All           []*Standby             `protobuf:"bytes,1,rep,name=all,proto3" json:"all,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Standbys) Reset() {
+	*x = Standbys{}
+	mi := &file_command_proto_msgTypes[180]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Standbys) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Standbys) ProtoMessage() {}
+
+func (x *Standbys) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[180]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
+func (*Standbys) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{180}
+}
+
+func (x *Standbys) GetAll() []*Standby {
+	if x != nil {
+		return x.All
+	}
+	return nil
+}
+
+type NoteStandby struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	WipedUntil    uint64                 `protobuf:"varint,3,opt,name=wiped_until,json=wipedUntil,proto3" json:"wiped_until,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteStandby) Reset() {
+	*x = NoteStandby{}
+	mi := &file_command_proto_msgTypes[181]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteStandby) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteStandby) ProtoMessage() {}
+
+func (x *NoteStandby) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[181]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
+func (*NoteStandby) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{181}
+}
+
+func (x *NoteStandby) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *NoteStandby) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *NoteStandby) GetWipedUntil() uint64 {
+	if x != nil {
+		return x.WipedUntil
+	}
+	return 0
+}
+
+type RemoveStandby struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Promoted      bool                   `protobuf:"varint,2,opt,name=promoted,proto3" json:"promoted,omitempty"` // its disk is now a node's, so no record of it is kept
+	LastReportNs  int64                  `protobuf:"varint,3,opt,name=last_report_ns,json=lastReportNs,proto3" json:"last_report_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RemoveStandby) Reset() {
+	*x = RemoveStandby{}
+	mi := &file_command_proto_msgTypes[182]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RemoveStandby) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RemoveStandby) ProtoMessage() {}
+
+func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[182]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
+func (*RemoveStandby) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{182}
+}
+
+func (x *RemoveStandby) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RemoveStandby) GetPromoted() bool {
+	if x != nil {
+		return x.Promoted
+	}
+	return false
+}
+
+func (x *RemoveStandby) GetLastReportNs() int64 {
+	if x != nil {
+		return x.LastReportNs
+	}
+	return 0
+}
+
+type Fence struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"` // that the promoted standby has begun
+	Note          []byte                 `protobuf:"bytes,2,opt,name=note,proto3" json:"note,omitempty"`    // the signed fence, as it is in the backup
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Fence) Reset() {
+	*x = Fence{}
+	mi := &file_command_proto_msgTypes[183]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Fence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Fence) ProtoMessage() {}
+
+func (x *Fence) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[183]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Fence.ProtoReflect.Descriptor instead.
+func (*Fence) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{183}
+}
+
+func (x *Fence) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *Fence) GetNote() []byte {
+	if x != nil {
+		return x.Note
+	}
+	return nil
+}
+
 // SetBackup replaces or disables one of the cluster's two backups.
 type SetBackup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -13837,7 +14155,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13849,7 +14167,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13862,7 +14180,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -13902,7 +14220,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13914,7 +14232,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13927,7 +14245,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Backup) GetTarget() string {
@@ -13991,7 +14309,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14003,7 +14321,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14016,7 +14334,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -14042,7 +14360,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14054,7 +14372,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14067,7 +14385,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -14089,7 +14407,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14101,7 +14419,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14114,7 +14432,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -14151,7 +14469,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14163,7 +14481,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14176,7 +14494,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -14216,7 +14534,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14228,7 +14546,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14241,7 +14559,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -14302,7 +14620,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14314,7 +14632,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14327,7 +14645,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -14346,7 +14664,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14358,7 +14676,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14371,7 +14689,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -14397,7 +14715,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14409,7 +14727,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14422,7 +14740,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Hold) GetTenant() string {
@@ -14485,7 +14803,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14497,7 +14815,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14510,7 +14828,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -14557,7 +14875,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14569,7 +14887,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14582,7 +14900,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Policy) GetTenant() string {
@@ -14689,7 +15007,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14701,7 +15019,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14714,7 +15032,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Connector) GetName() string {
@@ -14756,7 +15074,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14768,7 +15086,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14781,7 +15099,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -14810,7 +15128,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14822,7 +15140,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14835,7 +15153,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -14877,7 +15195,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14889,7 +15207,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14902,7 +15220,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -14983,7 +15301,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14995,7 +15313,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15008,7 +15326,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -15067,7 +15385,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15079,7 +15397,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15092,7 +15410,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -15144,7 +15462,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15156,7 +15474,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15169,7 +15487,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Quota) GetTenant() string {
@@ -15220,7 +15538,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15232,7 +15550,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15245,7 +15563,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -15296,7 +15614,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15308,7 +15626,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15321,7 +15639,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *List) GetTenant() string {
@@ -15412,7 +15730,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15424,7 +15742,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15437,7 +15755,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -15465,7 +15783,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15477,7 +15795,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15490,7 +15808,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -15524,7 +15842,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15536,7 +15854,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15549,7 +15867,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -15626,7 +15944,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15638,7 +15956,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15651,7 +15969,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Raised) GetSession() string {
@@ -15727,7 +16045,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15739,7 +16057,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15752,7 +16070,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -15794,7 +16112,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15806,7 +16124,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15819,7 +16137,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ListVersion) GetId() string {
@@ -15995,7 +16313,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16007,7 +16325,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16020,7 +16338,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ListFile) GetName() string {
@@ -16070,7 +16388,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16082,7 +16400,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16095,7 +16413,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -17382,7 +17700,31 @@ const file_command_proto_rawDesc = "" +
 	"\vscrubbed_ns\x18\x02 \x01(\x03R\n" +
 	"scrubbedNs\x12\x1a\n" +
 	"\brepaired\x18\x03 \x01(\x03R\brepaired\x12\x12\n" +
-	"\x04lost\x18\x04 \x01(\x03R\x04lost\"p\n" +
+	"\x04lost\x18\x04 \x01(\x03R\x04lost\"\xc9\x01\n" +
+	"\aStandby\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\x12\x1f\n" +
+	"\vwiped_until\x18\x04 \x01(\x04R\n" +
+	"wipedUntil\x12\x19\n" +
+	"\bwiped_ns\x18\x05 \x01(\x03R\awipedNs\x12\x1d\n" +
+	"\n" +
+	"removed_ns\x18\x06 \x01(\x03R\tremovedNs\x12$\n" +
+	"\x0elast_report_ns\x18\a \x01(\x03R\flastReportNs\"8\n" +
+	"\bStandbys\x12,\n" +
+	"\x03all\x18\x01 \x03(\v2\x1a.gatehouse.command.StandbyR\x03all\"R\n" +
+	"\vNoteStandby\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
+	"\vwiped_until\x18\x03 \x01(\x04R\n" +
+	"wipedUntil\"a\n" +
+	"\rRemoveStandby\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
+	"\bpromoted\x18\x02 \x01(\bR\bpromoted\x12$\n" +
+	"\x0elast_report_ns\x18\x03 \x01(\x03R\flastReportNs\"1\n" +
+	"\x05Fence\x12\x14\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x12\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\"p\n" +
 	"\tSetBackup\x121\n" +
 	"\x06backup\x18\x01 \x01(\v2\x19.gatehouse.command.BackupR\x06backup\x12\x16\n" +
 	"\x06second\x18\x02 \x01(\bR\x06second\x12\x18\n" +
@@ -17588,7 +17930,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xcd \n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xc8!\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -17655,7 +17997,10 @@ const file_command_proto_rawDesc = "" +
 	"\rMOVE_PICTURES\x10\xd3\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\tTierBatch\x98\xb5\x18\x01\x12'\n" +
 	"\vSETTLE_TIER\x10\xd4\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\tTierBatch\x98\xb5\x18\x01\x12(\n" +
 	"\vREPORT_TIER\x10\xd5\x01\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\n" +
-	"TierReport\x98\xb5\x18\x01\x12)\n" +
+	"TierReport\x98\xb5\x18\x01\x12*\n" +
+	"\fNOTE_STANDBY\x10\xce\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\vNoteStandby\x98\xb5\x18\x01\x12.\n" +
+	"\x0eREMOVE_STANDBY\x10\xcf\x01\x1a\x19\x88\xb5\x18\x05\x92\xb5\x18\rRemoveStandby\x98\xb5\x18\x01\x12\x1d\n" +
+	"\x05FENCE\x10\xd0\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\x05Fence\x98\xb5\x18\x01\x12)\n" +
 	"\fRENEW_SHARDS\x10=\x1a\x17\x88\xb5\x18\x04\x92\xb5\x18\vRenewShards\x98\xb5\x18\x01\x12/\n" +
 	"\x0fREWRAP_SUBJECTS\x10>\x1a\x1a\x88\xb5\x18\x04\x92\xb5\x18\x0eRewrapSubjects\x98\xb5\x18\x01\x12'\n" +
 	"\vEND_RENEWAL\x10?\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
@@ -17740,7 +18085,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 213)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 218)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -17922,49 +18267,54 @@ var file_command_proto_goTypes = []any{
 	(*TieredBlob)(nil),                    // 177: gatehouse.command.TieredBlob
 	(*TierUsage)(nil),                     // 178: gatehouse.command.TierUsage
 	(*TierReport)(nil),                    // 179: gatehouse.command.TierReport
-	(*SetBackup)(nil),                     // 180: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 181: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 182: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 183: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 184: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 185: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 186: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 187: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 188: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 189: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 190: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 191: gatehouse.command.Policy
-	(*Connector)(nil),                     // 192: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 193: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 194: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 195: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 196: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 197: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 198: gatehouse.command.Quota
-	(*Usage)(nil),                         // 199: gatehouse.command.Usage
-	(*List)(nil),                          // 200: gatehouse.command.List
-	(*ListContent)(nil),                   // 201: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 202: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 203: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 204: gatehouse.command.Raised
-	(*Identity)(nil),                      // 205: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 206: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 207: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 208: gatehouse.command.Judgement
-	nil,                                   // 209: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 210: gatehouse.command.Event.FactsEntry
-	nil,                                   // 211: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 212: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 213: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 214: google.protobuf.EnumValueOptions
+	(*Standby)(nil),                       // 180: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 181: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 182: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 183: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 184: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 185: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 186: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 187: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 188: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 189: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 190: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 191: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 192: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 193: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 194: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 195: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 196: gatehouse.command.Policy
+	(*Connector)(nil),                     // 197: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 198: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 199: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 200: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 201: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 202: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 203: gatehouse.command.Quota
+	(*Usage)(nil),                         // 204: gatehouse.command.Usage
+	(*List)(nil),                          // 205: gatehouse.command.List
+	(*ListContent)(nil),                   // 206: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 207: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 208: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 209: gatehouse.command.Raised
+	(*Identity)(nil),                      // 210: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 211: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 212: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 213: gatehouse.command.Judgement
+	nil,                                   // 214: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 215: gatehouse.command.Event.FactsEntry
+	nil,                                   // 216: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 217: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 218: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 219: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	209, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	210, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	214, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	215, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	138, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	115, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	116, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -17980,7 +18330,7 @@ var file_command_proto_depIdxs = []int32{
 	129, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	129, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	211, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	216, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	130, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	131, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	162, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -17988,14 +18338,14 @@ var file_command_proto_depIdxs = []int32{
 	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	93,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	95,  // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	212, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	217, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	156, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	95,  // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	162, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	93,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	213, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	218, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	148, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	118, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -18013,8 +18363,8 @@ var file_command_proto_depIdxs = []int32{
 	167, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	168, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	191, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	198, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	196, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	203, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	118, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -18025,32 +18375,32 @@ var file_command_proto_depIdxs = []int32{
 	2,   // 63: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
 	2,   // 64: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 65: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	206, // 66: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	211, // 66: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	118, // 67: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	202, // 68: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	207, // 68: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 69: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	93,  // 70: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	208, // 71: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	204, // 72: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	204, // 73: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	213, // 71: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	209, // 72: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	209, // 73: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	162, // 74: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	99,  // 75: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	100, // 76: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	99,  // 77: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	204, // 78: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	209, // 78: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	32,  // 79: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	162, // 80: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	104, // 81: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	32,  // 82: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	162, // 83: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	118, // 84: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	204, // 85: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	209, // 85: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	119, // 86: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	108, // 87: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	113, // 88: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
 	149, // 89: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	14,  // 90: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	193, // 91: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	198, // 91: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	88,  // 92: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	86,  // 93: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	87,  // 94: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
@@ -18101,46 +18451,47 @@ var file_command_proto_depIdxs = []int32{
 	172, // 139: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
 	175, // 140: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
 	175, // 141: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	181, // 142: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	182, // 143: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	184, // 144: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	184, // 145: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	184, // 146: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 147: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 148: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	189, // 149: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 150: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 151: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	158, // 152: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	192, // 153: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	159, // 154: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 155: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 156: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	197, // 157: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	196, // 158: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 159: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	206, // 160: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	206, // 161: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	206, // 162: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	203, // 163: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	202, // 164: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	197, // 165: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	201, // 166: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	162, // 167: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	207, // 168: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 169: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 170: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	202, // 171: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 172: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	197, // 173: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	214, // 174: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	214, // 175: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	214, // 176: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	177, // [177:177] is the sub-list for method output_type
-	177, // [177:177] is the sub-list for method input_type
-	177, // [177:177] is the sub-list for extension type_name
-	174, // [174:177] is the sub-list for extension extendee
-	0,   // [0:174] is the sub-list for field type_name
+	180, // 142: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	186, // 143: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	187, // 144: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	189, // 145: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	189, // 146: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	189, // 147: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 148: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 149: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	194, // 150: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 151: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 152: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	158, // 153: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	197, // 154: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	159, // 155: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 156: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 157: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	202, // 158: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	201, // 159: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 160: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	211, // 161: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	211, // 162: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	211, // 163: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	208, // 164: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	207, // 165: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	202, // 166: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	206, // 167: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	162, // 168: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	212, // 169: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 170: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 171: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	207, // 172: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 173: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	202, // 174: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	219, // 175: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	219, // 176: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	219, // 177: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	178, // [178:178] is the sub-list for method output_type
+	178, // [178:178] is the sub-list for method input_type
+	178, // [178:178] is the sub-list for extension type_name
+	175, // [175:178] is the sub-list for extension extendee
+	0,   // [0:175] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -18155,7 +18506,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   213,
+			NumMessages:   218,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

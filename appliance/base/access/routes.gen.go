@@ -39,6 +39,7 @@ func Routes() []Route {
 		{"enableBackup", "PUT", "/v1/backup", []Role{PlatformAdmin}, "backup.create", 0},
 		{"disableBackup", "DELETE", "/v1/backup", []Role{PlatformAdmin}, "backup.disable", 0},
 		{"runBackup", "POST", "/v1/backup/run", []Role{PlatformAdmin}, "backup.create", 0},
+		{"removeStandby", "DELETE", "/v1/backup/standbys/{standby}", []Role{PlatformAdmin}, "backup.standby", 0},
 		{"changeBackupSecret", "PUT", "/v1/backup/secret", []Role{PlatformAdmin}, "key.rotate", 0},
 		{"listBackupArchives", "GET", "/v1/backup/archives", []Role{PlatformAdmin}, "", Local},
 		{"resizeMember", "PUT", "/v1/cluster/members/{member}/capacity", []Role{PlatformAdmin}, "node.resize", 0},

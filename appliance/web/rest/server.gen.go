@@ -77,6 +77,9 @@ type ServerInterface interface {
 	// ChangeBackupSecret Give the backups a new recovery secret
 	// (PUT /v1/backup/secret)
 	ChangeBackupSecret(w http.ResponseWriter, r *http.Request)
+	// RemoveStandby Stop waiting for a standby that was given up
+	// (DELETE /v1/backup/standbys/{standby})
+	RemoveStandby(w http.ResponseWriter, r *http.Request, standby string)
 	// ListBlocked Entries of the blocklist, oldest first
 	// (GET /v1/blocklist)
 	ListBlocked(w http.ResponseWriter, r *http.Request, params ListBlockedParams)
@@ -1192,6 +1195,32 @@ func (siw *ServerInterfaceWrapper) ChangeBackupSecret(w http.ResponseWriter, r *
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ChangeBackupSecret(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// RemoveStandby operation middleware
+func (siw *ServerInterfaceWrapper) RemoveStandby(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "standby" -------------
+	var standby string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "standby", r.PathValue("standby"), &standby, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "standby", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.RemoveStandby(w, r, standby)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -7036,6 +7065,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/backup/archives", wrapper.ListBackupArchives)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/backup/run", wrapper.RunBackup)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/backup/secret", wrapper.ChangeBackupSecret)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/backup/standbys/{standby}", wrapper.RemoveStandby)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/blocklist", wrapper.ListBlocked)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/blocklist", wrapper.AddBlocked)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/blocklist/{entry}", wrapper.RemoveBlocked)
