@@ -198,6 +198,7 @@ bench: gatehouse
 	go run ./cmd/eval statistics
 	go run ./cmd/eval growth
 	go run ./cmd/eval keys
+	go run ./cmd/eval tiers
 	go run ./cmd/eval backup
 
 # Drives the console in a browser by keyboard, and measures a queue of 100,000 open cases.

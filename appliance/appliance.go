@@ -38,6 +38,7 @@ import (
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/appliance/web/gate"
 	"gatehouse/appliance/web/https"
@@ -166,6 +167,7 @@ type Node struct {
 	forwarder   *forwarding.Forwarder
 	archive     *archiver.Archiver
 	fences      *archiver.FenceWatch
+	tier        *tier.Service
 	webhooks    *webhook.Notifier
 	connectors  *connector.Service
 	fonts       *document.Fonts

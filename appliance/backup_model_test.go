@@ -36,9 +36,14 @@ type modelPerson struct {
 type backupModel struct {
 	tenant string
 	people []modelPerson
+	// tiered are the people of tierTenant, whose pictures are in the storage tier.
+	tierTenant string
+	tiered     []modelPerson
 }
 
-func (m *backupModel) clone() *backupModel { return &backupModel{m.tenant, slices.Clone(m.people)} }
+func (m *backupModel) clone() *backupModel {
+	return &backupModel{m.tenant, slices.Clone(m.people), m.tierTenant, slices.Clone(m.tiered)}
+}
 
 // restoredData is a restored directory, opened beside the archive that has its pictures.
 type restoredData struct {
@@ -106,6 +111,11 @@ func (r *restoredData) picture(t *testing.T, v *state.View, s *command.Session) 
 // compare checks a restore against the model. The restore may go further than the entry that was
 // verified, and pictures are promised only up to that.
 func (m *backupModel) compare(t *testing.T, from offline.Source, out *offline.RestoreResult, verified uint64) error {
+	if m.tierTenant != "" {
+		if err := (&backupModel{tenant: m.tierTenant, people: m.tiered}).compare(t, from, out, verified); err != nil {
+			return err
+		}
+	}
 	return inspectRestored(t, from, out, func(r *restoredData, v *state.View) error {
 		sessions, err := v.Sessions(m.tenant, "", len(m.people)+1)
 		if err != nil {

@@ -55,6 +55,7 @@ func TestVerifiedBackupRestores(t *testing.T) {
 				{"roll back, then enable", func() { w.rollBack(w.enableAnew) }}, {"roll back, then restore", func() { w.rollBack(w.restore) }},
 				{"kill", w.kill}, {"full target", w.fill}, {"target refuses pictures", w.refusePictures}, {"target vanishes", w.vanish},
 				{"damage", w.damage},
+				{"erase a tiered picture", w.eraseTiered}, {"move the tier", w.moveTier}, {"the tier loses its pictures", w.loseTiered},
 			}, *backupRounds)
 			w.rand.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
 			passed := 0
@@ -65,6 +66,7 @@ func TestVerifiedBackupRestores(t *testing.T) {
 					passed++
 				}
 			}
+			w.readTiered()
 			w.settle()
 			w.check()
 			t.Logf("verify passed after %d of %d steps; %d restores were compared", passed, len(steps), w.restores)
@@ -98,6 +100,10 @@ type backupWorld struct {
 	backups          []*modelBackup // the first, and perhaps the second
 	trace            []string
 	restores         int
+
+	tierOperator, tierOffice *appliancetest.Client
+	tierDir                  string
+	scrubbed                 time.Time
 }
 
 func newBackupWorld(t *testing.T, seed uint64) *backupWorld {
@@ -114,6 +120,7 @@ func newBackupWorld(t *testing.T, seed uint64) *backupWorld {
 	})
 	w.write()
 	w.enable(0)
+	w.startTier()
 	return w
 }
 

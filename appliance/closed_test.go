@@ -268,6 +268,7 @@ func TestNothingWithoutAgreement(t *testing.T) {
 	}))
 	// unsealNode needs a sealed node, below. The others need a backup, whose own events would change the state.
 	routes := except(audited(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup", "removeStandby")
+	routes = except(routes, "disableTier") // it needs a tier
 	if len(routes) < 28 {
 		t.Fatalf("only %d routes", len(routes))
 	}

@@ -268,6 +268,7 @@ func (n *Node) openServices() error {
 		Blobs: n.blobs, Raft: n.raft, Voters: n.voters, Checkpoint: n.auditLog.Checkpoint,
 		Peers: &peerClient{n, peer.RPC}, Name: n.directory.Name, Dir: filepath.Join(n.Data, "backup"), Every: n.BackupEvery,
 		Log: n.Log, HasSpace: n.hasSpace, Drill: n.runRestoreDrill})
+	n.openTier()
 	n.keyRotator = keyrotation.NewRotator(keyrotation.Rotator{Distributor: n.distributor, Schedule: n.Renewals, CompactLog: n.raft.Compact,
 		ReplicatedIndex: n.minPeerApplied,
 		Signers:         keyrotation.SigningKeys{AuditLog: n.auditLog, Members: n.members, State: n.state}})
@@ -404,6 +405,7 @@ func (n *Node) openAPI() error {
 		Webhooks: n.webhooks, Connectors: n.connectors, Members: n.members, Copies: n.replica, Backup: n.archive, Devices: n.engine.Devices,
 		Models: n.models, HasCurrentRing: n.distributor.HasCurrentRing, Expiry: n.cert.Expiry,
 		Alarms: n.watchdog.Alarms, Anomalies: n.anomalies, CPUs: func() int { return min(n.engine.Workers(), runtime.NumCPU()) },
+		Tier:    n.tier,
 		Support: &health.SupportInfo{Started: n.started, Settings: n.supportSettings(), Log: n.Tail}}
 	n.metrics.RegisterSources(sources)
 	hasPack, _ := n.models.Ready()
@@ -419,6 +421,7 @@ func (n *Node) openAPI() error {
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
+		Tier: n.tier,
 		Admin: admin.New(admin.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Name: n.Name, Distributor: n.distributor,
 			Opened: func() { n.faces.Load(); n.screening.Open() }, Closing: n.jobs.Pause, Closed: func() {
 				n.faces.Drop()

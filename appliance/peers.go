@@ -79,7 +79,8 @@ func (n *Node) openPeers() (err error) {
 
 func (n *Node) openReplica() {
 	n.replica = replica.New(replica.Config{Blobs: n.blobs, Peers: &peerClient{n, peer.Blob}, Log: n.Log, WalkReferenced: n.forEachBlob,
-		CopyTargets: n.copyTargets, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup})
+		CopyTargets: n.copyTargets, Stop: n.fail, Repaired: n.recordBlobRepaired, Lost: n.recordBlobMissing, Backup: n.fetchFromBackup,
+		Tier: n.fetchFromTier})
 }
 
 // copyTargets returns the nodes that must store new pictures and key-rings before they are committed.
@@ -181,14 +182,14 @@ func (p *peerClient) Do(node string, r *http.Request) (*http.Response, error) {
 	return p.n.port.Do(p.name, node, r)
 }
 
-// forEachBlob calls do for each blob that the state references. It may miss blobs that are added during the
+// forEachBlob calls do for each blob that the nodes must keep. It may miss blobs that are added during the
 // scan; the replica is notified of those blobs separately.
 func (n *Node) forEachBlob(ctx context.Context, do func(string) error) error {
 	if err := n.raft.Read(ctx); err != nil {
 		return err
 	}
 	for after := ""; ; {
-		names, err := n.state.BlobNames(after, 1000)
+		names, err := n.state.LocalBlobNames(after, 1000)
 		if err != nil || len(names) == 0 {
 			return err
 		}
@@ -316,6 +317,8 @@ func (n *Node) onApplied(answers []*command.Answer) {
 			trySignal(n.wakeups.finalised)
 		case a.Id == state.ModelsID && n.open.Load():
 			n.models.Wake()
+		case a.Id == state.TierID && n.open.Load():
+			n.tier.Wake()
 		case a.Id == state.RingID && n.peersReady.Load():
 			n.distributor.Wake()
 		case kind == string(id.Webhook) && n.open.Load():

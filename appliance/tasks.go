@@ -68,8 +68,9 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("audit segments", n.auditLog.Run),
 		task.Loop("staff", n.staff.Run),
 		task.Loop("backup", n.archive.Run),
-		task.Loop("key rotation", n.keyRotator.Run),        // acts on the leader
-		task.Critical("audit forwarding", n.forwarder.Run), // acts on the leader
+		task.Loop("storage tier", func(ctx context.Context) { n.tier.Run(ctx, n.raft.IsLeader) }), // acts on the leader
+		task.Loop("key rotation", n.keyRotator.Run),                                               // acts on the leader
+		task.Critical("audit forwarding", n.forwarder.Run),                                        // acts on the leader
 		task.Loop("applied entries", n.runFollowUps),
 	}
 	if n.port == nil {

@@ -123,6 +123,9 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			standby, fence := n.archive.StandbyProblem(), n.fences.Problem()
 			n.watchdog.SetAlarm(watch.StandbyLate, standby != "", standby)
 			n.watchdog.SetAlarm(watch.FenceInvalid, fence != "", fence)
+			if t, err := n.tier.Status(); err == nil { // the state reports its own errors
+				n.watchdog.SetAlarm(watch.TierFailing, t.Problem != "", t.Problem)
+			}
 			problem := n.gpuProblem()
 			n.watchdog.SetAlarm(watch.DeviceFailed, problem != "", problem)
 			age, which := n.screening.OldestList()

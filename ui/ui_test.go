@@ -18,7 +18,7 @@ func every() []Page {
 		&Overview{}, &Reports{}, &Tariff{}, &Trust{},
 		&Session{}, &Customer{}, &Cluster{}, &Galleries{}, &Lists{}, &ListDetail{}, &SealedPage{}, &Audit{}, &Retention{}, &Policy{}, &Approvals{},
 		&NewVerification{}, &Progress{}, &Export{}, &Relationship{}, &Blocklist{}, &Blocking{}, &Unblocking{},
-		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{},
+		&Backups{}, &BackupSetup{}, &BackupSecret{}, &RestorePoints{}, &StorageTier{},
 		&FullRescreening{}, &FileScreening{}, &Models{}, &Promotion{}, &DemoSignIn{}, &Erasure{}}
 }
 

@@ -4572,6 +4572,65 @@ type Tenants struct {
 	Tenants []Tenant `json:"tenants"`
 }
 
+// Tier defines model for Tier.
+type Tier struct {
+	AfterDays *int `json:"after_days,omitempty"`
+	Enabled   bool `json:"enabled"`
+
+	// Error What is wrong
+	Error *string `json:"error,omitempty"`
+
+	// Lost Pictures of which neither the tier nor a backup has an intact copy
+	Lost *int64 `json:"lost,omitempty"`
+
+	// Repaired Copies that this scrub replaced
+	Repaired *int64 `json:"repaired,omitempty"`
+
+	// ScrubbedAt When all pictures and their copies in the backups were last read
+	ScrubbedAt *time.Time `json:"scrubbed_at,omitempty"`
+
+	// Targets The current target, and former ones that are not empty yet
+	Targets *[]TierTarget `json:"targets,omitempty"`
+
+	// UncheckedNodes Nodes that could not be asked whether they can write to the target
+	UncheckedNodes *[]string `json:"unchecked_nodes,omitempty"`
+}
+
+// TierRequest defines model for TierRequest.
+type TierRequest struct {
+	// Access Credentials for a store. They need not allow to delete
+	Access *StoreAccess `json:"access,omitempty"`
+
+	// AfterDays Days after the end of a session at which its pictures move
+	AfterDays *int `json:"after_days"`
+
+	// StoreAuthority Certificate of the authority that the store has its own from (PEM)
+	StoreAuthority *string `json:"store_authority,omitempty"`
+
+	// StoreTls12 Accept a store that speaks only TLS 1.2
+	StoreTls12 *bool `json:"store_tls12,omitempty"`
+
+	// Target An empty folder, which every node needs at the same path, or an S3-compatible store: https://HOST/BUCKET/FOLDER
+	Target string `json:"target"`
+}
+
+// TierTarget defines model for TierTarget.
+type TierTarget struct {
+	Address string `json:"address"`
+	Bytes   int64  `json:"bytes"`
+	Current bool   `json:"current"`
+
+	// Deletions Pictures that wait to be deleted from it
+	Deletions int64 `json:"deletions"`
+
+	// FreeBytes Only of the current target if it is a folder
+	FreeBytes *int64 `json:"free_bytes,omitempty"`
+	Pictures  int64  `json:"pictures"`
+
+	// ReadOnly The cluster writes and deletes nothing there, because it is a trial copy or has forgotten the target
+	ReadOnly bool `json:"read_only"`
+}
+
 // Timings Milliseconds of each step
 type Timings map[string]float64
 
@@ -5587,6 +5646,12 @@ type CreateTenantParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// DisableTierParams defines parameters for DisableTier.
+type DisableTierParams struct {
+	// Forget Do not disable the tier, but stop deleting from the former target with this address
+	Forget *string `form:"forget,omitempty" json:"forget,omitempty"`
+}
+
 // ApproveTrustParams defines parameters for ApproveTrust.
 type ApproveTrustParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
@@ -5833,6 +5898,9 @@ type CreateTenantJSONRequestBody = TenantRequest
 
 // SetQuotaJSONRequestBody defines body for SetQuota for application/json ContentType.
 type SetQuotaJSONRequestBody = Quota
+
+// EnableTierJSONRequestBody defines body for EnableTier for application/json ContentType.
+type EnableTierJSONRequestBody = TierRequest
 
 // SetTokenIssuerJSONRequestBody defines body for SetTokenIssuer for application/json ContentType.
 type SetTokenIssuerJSONRequestBody = TokenIssuer

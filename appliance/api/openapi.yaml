@@ -888,6 +888,64 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/tier:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getTier
+      x-roles: [platform_admin, monitor]
+      x-client: Tier
+      tags: [administration]
+      summary: Show what the storage tier holds, and whether it works
+      description: A tenant that does not run the cluster gets only `enabled`.
+      responses:
+        "200": {description: The storage tier, content: {application/json: {schema: {$ref: "#/components/schemas/Tier"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    put:
+      operationId: enableTier
+      x-roles: [platform_admin]
+      x-audit: tier.change
+      tags: [administration]
+      summary: Move old pictures to a folder or store that every node can write to
+      description: |
+        A picture leaves the nodes once the tier and every enabled backup have returned an intact copy.
+        With another empty target, the pictures move there and are deleted from the former one.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TierRequest"}
+            example: {target: /mnt/tier, after_days: 30}
+      responses:
+        "200": {description: Enabled, content: {application/json: {schema: {$ref: "#/components/schemas/Tier"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: disableTier
+      x-roles: [platform_admin]
+      x-audit: tier.change
+      tags: [administration]
+      summary: Bring the pictures back to the nodes, or give up a former target
+      description: The pictures come back in the background. A target is listed until it is empty.
+      parameters:
+        - {name: forget, in: query, description: "Do not disable the tier, but stop deleting from the former target with this address", schema: {type: string}}
+      responses:
+        "200": {description: The storage tier, content: {application/json: {schema: {$ref: "#/components/schemas/Tier"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/backup/archives:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -4858,6 +4916,39 @@ components:
         store_authority: {type: string, maxLength: 16384, description: Certificate of the authority that the stores have theirs from (PEM)}
         store_tls12: {type: boolean, description: Accept stores that speak only TLS 1.2}
         second: {type: boolean, description: "Write this backup in addition to the first, not instead of it"}
+    TierRequest:
+      type: object
+      required: [target, after_days]
+      additionalProperties: false
+      properties:
+        target: {type: string, maxLength: 4096, description: 'An empty folder, which every node needs at the same path, or an S3-compatible store: https://HOST/BUCKET/FOLDER'}
+        after_days: {type: integer, minimum: 0, maximum: 3650, x-go-type: '*int', description: Days after the end of a session at which its pictures move}
+        access: {$ref: "#/components/schemas/StoreAccess"}
+        store_authority: {type: string, maxLength: 16384, description: Certificate of the authority that the store has its own from (PEM)}
+        store_tls12: {type: boolean, description: Accept a store that speaks only TLS 1.2}
+    Tier:
+      type: object
+      required: [enabled]
+      properties:
+        enabled: {type: boolean}
+        after_days: {type: integer}
+        targets: {type: array, items: {$ref: "#/components/schemas/TierTarget"}, description: "The current target, and former ones that are not empty yet"}
+        scrubbed_at: {type: string, format: date-time, description: When all pictures and their copies in the backups were last read}
+        repaired: {type: integer, format: int64, description: Copies that this scrub replaced}
+        lost: {type: integer, format: int64, description: Pictures of which neither the tier nor a backup has an intact copy}
+        error: {type: string, description: What is wrong}
+        unchecked_nodes: {type: array, items: {type: string}, description: Nodes that could not be asked whether they can write to the target}
+    TierTarget:
+      type: object
+      required: [address, current, read_only, pictures, bytes, deletions]
+      properties:
+        address: {type: string}
+        current: {type: boolean}
+        read_only: {type: boolean, description: "The cluster writes and deletes nothing there, because it is a trial copy or has forgotten the target"}
+        pictures: {type: integer, format: int64}
+        bytes: {type: integer, format: int64}
+        deletions: {type: integer, format: int64, description: Pictures that wait to be deleted from it}
+        free_bytes: {type: integer, format: int64, description: Only of the current target if it is a folder}
     BackupSecret:
       type: object
       required: [secret]

@@ -84,6 +84,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 			t.Fatal(err)
 		}
 		body = JSON(map[string]string{"target": t.TempDir(), "keys_target": t.TempDir(), "secret": secret.Text()})
+	case "enableTier":
+		body = JSON(map[string]any{"target": t.TempDir(), "after_days": 30})
 	case "changeBackupSecret":
 		secret, err := backup.NewSecret(rand.Reader)
 		if err != nil {

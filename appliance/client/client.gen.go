@@ -169,6 +169,11 @@ func (c *Client) RemoveStandby(ctx context.Context, standby string) (*api.Backup
 	return doJSON[api.Backup](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "backup", "standbys", standby}})
 }
 
+// Tier calls GET /v1/tier: Show what the storage tier holds, and whether it works.
+func (c *Client) Tier(ctx context.Context) (*api.Tier, error) {
+	return doJSON[api.Tier](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tier"}})
+}
+
 // ResizeMember calls PUT /v1/cluster/members/{member}/capacity: Change the workers or devices of a running node.
 func (c *Client) ResizeMember(ctx context.Context, member string, body api.CapacityChange) (*api.Sizing, error) {
 	r, err := request{method: http.MethodPut, path: []string{"v1", "cluster", "members", member, "capacity"}}.withJSON(body)

@@ -88,6 +88,10 @@ func Check(ctx context.Context, dir string, progress func(what string, done, tot
 	if absent > 0 {
 		r.Notes = append(r.Notes, fmt.Sprintf("%d pictures are not here: the node fetches them from the other nodes or from the backup", absent))
 	}
+	var tiered int64
+	if err := s.View(func(v *state.View) (err error) { tiered, err = v.TieredPictures(); return err }); err == nil && tiered > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("%d pictures are in the storage tier and were not checked: the running cluster scrubs them", tiered))
+	}
 	if err := r.countOrphans(ctx, s, blobs); err != nil {
 		return nil, err
 	}
@@ -107,7 +111,7 @@ func (r *Report) countOrphans(ctx context.Context, s *state.State, blobs *blob.S
 	return blobs.Walk(ctx, func(name string, _ int64) error {
 		r.Blobs++
 		return s.View(func(v *state.View) error {
-			if !v.HasBlob(name) {
+			if !v.IsLocalBlob(name) {
 				r.Orphans++
 			}
 			return nil

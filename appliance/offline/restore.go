@@ -56,6 +56,8 @@ type RestoreResult struct {
 	Epoch    uint64    `json:"epoch"`        // new epoch of the audit logs
 	Former   []string  `json:"former_nodes"`
 	Pictures int       `json:"pictures"` // number of pictures that the running node will fetch from the backup
+	// Tiered counts the pictures that stay in the storage tier. The node reads them from there, or else from the backup.
+	Tiered int `json:"pictures_tiered,omitempty"`
 	// MissingPictures counts the pictures that restored records reference and the backup lacks.
 	MissingPictures int `json:"pictures_missing"`
 	// MissingPacks names the imported model packs whose files the backup lacks.
@@ -145,14 +147,9 @@ func (r *RestoreOptions) restore(ctx context.Context, o *openedBackup, watch *wr
 	if err := o.restorePacksFor(ctx, s, out); err != nil {
 		return nil, err
 	}
-	if err := o.forEachMissingPicture(ctx, s, func(string) error { out.MissingPictures++; return nil }); err != nil {
+	if err := o.countPictures(ctx, s, out); err != nil {
 		return nil, err
 	}
-	named, err := s.countPictures()
-	if err != nil {
-		return nil, err
-	}
-	out.Pictures = named - out.MissingPictures
 	if err := watch.finish(ctx, o.Progress); err != nil {
 		return nil, err
 	}
@@ -238,20 +235,35 @@ func ignoreError(err, what error) error {
 	return err
 }
 
-// countPictures returns the number of pictures that the state references. The node fetches them later,
-// starting with those that are requested.
-func (r *rebuiltState) countPictures() (n int, err error) {
-	m, err := r.models()
+// countPictures counts the pictures that the state references. The node fetches them later, starting with those
+// that are requested, except for those in the storage tier.
+func (o *openedBackup) countPictures(ctx context.Context, s *rebuiltState, out *RestoreResult) error {
+	m, err := s.models()
 	if err != nil {
-		return 0, err
+		return err
 	}
-	n = -len(state.PackBlobs(m))
+	out.Pictures = -len(state.PackBlobs(m))
+	err = o.forEachMissingPicture(ctx, s, func(name string) error {
+		out.MissingPictures++
+		return s.View(func(v *state.View) error {
+			if v.IsLocalBlob(name) {
+				out.Pictures--
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.View(func(v *state.View) error { n, err := v.TieredPictures(); out.Tiered = int(n); return err }); err != nil {
+		return err
+	}
 	for after := ""; ; {
-		names, err := r.BlobNames(after, 1000)
+		names, err := s.LocalBlobNames(after, 1000)
 		if err != nil || len(names) == 0 {
-			return n, err
+			return err
 		}
-		n, after = n+len(names), names[len(names)-1]
+		out.Pictures, after = out.Pictures+len(names), names[len(names)-1]
 	}
 }
 

@@ -13,6 +13,8 @@ var (
 	ErrNoCopy = errors.New("no node has an intact copy of the blob: restore it from a backup")
 	// ErrUnreached reports that a node that may have the blob is unreachable. The request may be retried.
 	ErrUnreached = errors.New("the blob is missing or damaged here, and another node that may have a copy cannot be reached")
+	// ErrTier reports that a blob is in the storage tier, and that neither the tier nor a backup delivers it now.
+	ErrTier = errors.New("neither the storage tier nor a backup can deliver the picture now")
 
 	errAbsent = errors.New("blob not found on the node")
 	errIdle   = errors.New("no data arrived for too long")

@@ -16,9 +16,19 @@ import (
 
 // Open is like blob.Store.Open, but fetches a missing or damaged blob from another node, either before
 // returning or during a read. It returns ErrUnreached if a node that may have it is unreachable, or if there
-// is no space here. ErrNoCopy is joined with blob.ErrNotFound or another local error.
+// is no space here. ErrNoCopy is joined with blob.ErrNotFound or another local error. A blob in the storage tier
+// is read from there and not kept; it returns ErrTier if that is not possible now.
 func (r *Replica) Open(ctx context.Context, key blob.Key, h blob.Header, name string) (*Reader, error) {
 	repair := func(err error) (*blob.Reader, error) {
+		if r.config.Tier != nil {
+			stored, err := r.config.Tier(ctx, name)
+			if err != nil {
+				return nil, err
+			}
+			if stored != nil {
+				return blob.OpenBytes(ctx, key, h, name, stored)
+			}
+		}
 		healed := r.Heal(ctx, name)
 		switch {
 		case healed == nil:

@@ -41,6 +41,10 @@ type Config struct {
 	// blob.ErrNotFound if the backup lacks the blob too; other errors may be temporary.
 	Backup func(ctx context.Context, name string, take func(r io.Reader, size int64) error) error
 
+	// Tier, if not nil, returns the verified bytes of a blob that the nodes no longer keep, and nil for any other. It
+	// returns blob.ErrNotFound if the blob is lost, and ErrTier if it may be readable later.
+	Tier func(ctx context.Context, name string) ([]byte, error)
+
 	// Lost is called, once per process, for a referenced blob of which no node has an intact copy. Repaired
 	// is called for a lost or damaged blob that is intact again. Run calls them synchronously, one at a time.
 	// Either may be nil.

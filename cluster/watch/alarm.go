@@ -43,6 +43,7 @@ const (
 	BackupKeepsKeys    Kind = "backup_keeps_keys"
 	StandbyLate        Kind = "standby_late"
 	FenceInvalid       Kind = "fence_invalid"
+	TierFailing        Kind = "tier_failing"
 
 	CanaryRolledBack     Kind = "canary_rolled_back"
 	RecomputationStalled Kind = "recomputation_stalled"
@@ -70,6 +71,7 @@ func Kinds() []Kind {
 		ZoneMajority, SlowLink,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
+		TierFailing,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
 }
@@ -147,6 +149,8 @@ func (k Kind) Description() string {
 	case ApproversRelated:
 		return "Within the last day, a four-eyes approval was given by two new credentials that the same person created. That is normal for a new " +
 			"team, but one person could hold both."
+	case TierFailing:
+		return "The storage tier has a problem. Old pictures stay on the nodes, or those in the tier have one copy less than they should."
 	case BackupKeepsKeys:
 		return "The backup keeps key copies that should have been deleted. With them, erased people can be restored, or a replaced recovery secret still works."
 	case StandbyLate:
@@ -247,6 +251,8 @@ func (k Kind) Advice() string {
 	case ApproversRelated:
 		return "Find the approval in the tenant's audit log and confirm that two different people hold the credentials. A tenant can refuse such " +
 			"pairs in its settings."
+	case TierFailing:
+		return "'gatehouse tier status' says why. Check that the tier and the backup are mounted on every node, writable and not full."
 	case BackupKeepsKeys:
 		return "'gatehouse backup status' says why. Run 'gatehouse backup prune' every day, or move the keys to a folder or bucket in which they " +
 			"can be deleted."

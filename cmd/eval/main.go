@@ -41,6 +41,7 @@ import (
 	"gatehouse/cmd/eval/service"
 	"gatehouse/cmd/eval/speed"
 	"gatehouse/cmd/eval/statistics"
+	"gatehouse/cmd/eval/tiers"
 )
 
 const usage = `Usage: go run ./cmd/eval COMMAND [flags]
@@ -65,6 +66,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   soak       keep a node at its rated load, and watch its memory; two hours
   growth     compare time and memory at ten times the sessions, cases and list entries
   keys       replace the keys of 200,000 people
+  tiers      simulate a year with a storage tier: how many bytes leave the nodes
   backup     kill a node and restore it: what is lost (RPO), how long it takes (RTO)
   console    decide cases in a browser, by keys alone; a queue of 100,000
   statistics load the report of a year with a million sessions in 200 branches
@@ -226,6 +228,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"growth": func(ctx context.Context, r *figure.Report) error {
 			return growth.Run(ctx, r, growth.Sessions, growth.Entries)
 		},
+		"tiers": func(ctx context.Context, r *figure.Report) error { return tiers.Run(ctx, r, f.rows) },
 		"keys": func(ctx context.Context, r *figure.Report) error {
 			return rotation.Run(ctx, r, rotation.Options{People: f.rows})
 		},

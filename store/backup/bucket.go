@@ -201,7 +201,7 @@ func (b *Bucket) stat(ctx context.Context, name, id string) (minio.ObjectInfo, e
 }
 
 // ErrStore means that a request to the store failed. It implies nothing about the pieces stored there.
-var ErrStore = errors.New("the backup's store cannot be used")
+var ErrStore = errors.New("the object store cannot be used")
 
 // translateError converts a store error into one that names the cause and the remedy.
 func (b *Bucket) translateError(err error) error {

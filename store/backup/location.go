@@ -31,7 +31,7 @@ type Credentials struct {
 }
 
 // ErrLocation is returned for an invalid location.
-var ErrLocation = errors.New("invalid backup location")
+var ErrLocation = errors.New("invalid location")
 
 // IsRemote reports whether l is in an object store.
 func (l Location) IsRemote() bool { return strings.Contains(l.Address, "://") }

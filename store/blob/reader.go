@@ -1,13 +1,12 @@
 package blob
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
 
 	"github.com/minio/sio"
 )
@@ -16,7 +15,8 @@ import (
 // nothing more after an error. It is not safe for concurrent use.
 type Reader struct {
 	ctx      context.Context
-	file     *os.File
+	name     string
+	file     readerAtCloser
 	cipher   *cipher
 	start    int64 // offset of the first package
 	size     int64 // plaintext size
@@ -25,6 +25,27 @@ type Reader struct {
 	sealed, plain []byte
 	loaded        int64 // index of the package in plain, or -1
 	err           error // sticky error
+}
+
+type readerAtCloser interface {
+	io.ReaderAt
+	io.Closer
+}
+
+type inMemory struct{ *bytes.Reader }
+
+func (inMemory) Close() error { return nil }
+
+// OpenBytes is like Store.Open, for the stored bytes of a blob that is kept elsewhere.
+func OpenBytes(ctx context.Context, key Key, h Header, name string, stored []byte) (*Reader, error) {
+	if err := h.validate(); err != nil {
+		return nil, err
+	}
+	r, err := newReader(ctx, key, h, name, inMemory{bytes.NewReader(stored)}, int64(len(stored)))
+	if err != nil {
+		return nil, fmt.Errorf("blob %s: %w", name, err)
+	}
+	return r, nil
 }
 
 // Open checks that the blob is the object that h describes, and reads its last package to authenticate the
@@ -40,7 +61,7 @@ func (s *Store) Open(ctx context.Context, key Key, h Header, name string) (*Read
 	if err != nil {
 		return nil, err
 	}
-	r, err := newReader(ctx, key, h, f, stored)
+	r, err := newReader(ctx, key, h, name, f, stored)
 	if err != nil {
 		f.Close()
 		return nil, fmt.Errorf("blob %s: %w", name, err)
@@ -48,7 +69,7 @@ func (s *Store) Open(ctx context.Context, key Key, h Header, name string) (*Read
 	return r, nil
 }
 
-func newReader(ctx context.Context, key Key, h Header, f *os.File, stored int64) (*Reader, error) {
+func newReader(ctx context.Context, key Key, h Header, name string, f readerAtCloser, stored int64) (*Reader, error) {
 	head := make([]byte, min(stored, int64(maxHeader)))
 	if _, err := f.ReadAt(head, 0); err != nil {
 		return nil, readError(err)
@@ -68,7 +89,7 @@ func newReader(ctx context.Context, key Key, h Header, f *os.File, stored int64)
 	if err != nil {
 		return nil, err
 	}
-	r := &Reader{ctx: ctx, file: f, cipher: c, start: int64(n), size: int64(size), loaded: -1}
+	r := &Reader{ctx: ctx, name: name, file: f, cipher: c, start: int64(n), size: int64(size), loaded: -1}
 	r.plain = make([]byte, 0, min(r.size, payloadSize))
 	r.sealed = make([]byte, cap(r.plain)+dareHeader+dareTag)
 	if err := r.loadPackage((r.size - 1) / payloadSize); err != nil {
@@ -93,7 +114,7 @@ func (r *Reader) Read(p []byte) (int, error) {
 	}
 	if i := r.position / payloadSize; i != r.loaded {
 		if err := r.loadPackage(i); err != nil {
-			r.err = fmt.Errorf("blob %s: %w", filepath.Base(r.file.Name()), err)
+			r.err = fmt.Errorf("blob %s: %w", r.name, err)
 			return 0, r.err
 		}
 	}

@@ -76,8 +76,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	for _, do := range []func() error{
 		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeTier,
-		h.mergeLogs,
-		h.mergeUsers, h.mergeWebhooks, h.mergeProviders,
+		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {

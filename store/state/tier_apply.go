@@ -53,6 +53,7 @@ func (a *applier) setTier(p *command.SetTier) error {
 		if err := selectTierTarget(t, p.Target, p.AfterNs); err != nil {
 			return err
 		}
+		a.del(meta, metaTierReport) // so that any leader starts a scrub
 	case p.Target == nil && p.Disable && p.Forget == 0 && t.Current != 0:
 		t.Current = 0
 	case p.Target == nil && !p.Disable && p.Forget != t.Current && TierTarget(t, p.Forget) != nil:

@@ -50,6 +50,8 @@ type Estimate struct {
 	Headroom   float64    `json:"headroom"`        // share of PerMinute that is free at the peak
 	DiskFull   *time.Time `json:"disk_full_at,omitempty"`
 	People     *float64   `json:"more_people,omitempty"` // additional faces that fit in memory; nil if unknown
+	// Tier is set by the caller, from ForecastTier.
+	Tier *TierForecast `json:"tier,omitempty"`
 }
 
 const (

@@ -198,7 +198,7 @@ func (p *Pipeline) runAttempt(ctx context.Context, j jobs.Job) error {
 
 	var unusable *measurement.InputError
 	switch {
-	case errors.Is(err, replica.ErrUnreached) && v.evidence == nil && test != state.SpecimenTenant:
+	case (errors.Is(err, replica.ErrUnreached) || errors.Is(err, replica.ErrTier)) && v.evidence == nil && test != state.SpecimenTenant:
 		return p.handleUnreachable(ctx, row, err)
 	case errors.As(err, &unusable):
 		err = p.returnUnusable(ctx, v.caller, row, unusable)

@@ -108,6 +108,11 @@ func BlobProblem(err error, slot string) error {
 		p := problem.New(problem.Unavailable, "the picture in %s is not on this node and cannot be fetched from another one now", slot).WithCause(err)
 		p.After = time.Second
 		return p
+	case errors.Is(err, replica.ErrTier):
+		p := problem.New(problem.Unavailable, "the picture in %s is in the storage tier, and neither the tier nor a backup can deliver it now", slot).
+			WithAdvice("try again later; 'gatehouse tier status' shows an administrator the cause").WithCause(err)
+		p.After = time.Minute
+		return p
 	case errors.Is(err, blob.ErrFull):
 		return problem.New(problem.DiskFull, "there is not enough disk space for new evidence").WithCause(err)
 	case errors.Is(err, blob.ErrNotFound), errors.Is(err, blob.ErrDamaged), errors.Is(err, blob.ErrHeader), errors.Is(err, blob.ErrVersion):

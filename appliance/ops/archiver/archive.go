@@ -56,6 +56,8 @@ type Config struct {
 	Peers   Peers
 	Voters  func() []string
 	Name    func(node string) string // returns a node's display name, for messages
+	// Tier has the pictures that have left the nodes. It may be nil, and can be set until Run is called.
+	Tier Tier
 	// Checkpoint signs the current head of an audit log.
 	Checkpoint func(ctx context.Context, log string) ([]byte, error)
 	// Drill restores an archive into a folder, and returns facts for the audit log.

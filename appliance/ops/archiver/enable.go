@@ -154,6 +154,9 @@ func (a *Archiver) checkPicturesFetched(ctx context.Context, slot int, current *
 	if current == nil || current.Target == to.Data.Address {
 		return nil
 	}
+	if err := a.checkTierReadable(ctx, slot, current); err != nil {
+		return err
+	}
 	// An unreadable archive is a reason to move the backup, so other errors are ignored.
 	if err := runWithTimeout(ctx, probeTimeout, func(ctx context.Context) error {
 		return a.findUnfetchedPicture(ctx, slot, current)
@@ -168,7 +171,7 @@ func (a *Archiver) checkPicturesFetched(ctx context.Context, slot int, current *
 // folder from the last one, because pictures are fetched in the order of their names.
 func (a *Archiver) findUnfetchedPicture(ctx context.Context, slot int, row *command.Backup) error {
 	for folder := backup.PictureFolders - 1; folder >= 0; folder-- {
-		names, err := a.State.BlobNames(fmt.Sprintf("%02x", folder), 256)
+		names, err := a.State.LocalBlobNames(fmt.Sprintf("%02x", folder), 256)
 		if err != nil {
 			return err
 		}

@@ -52,6 +52,9 @@ func (a *Archiver) Disable(ctx context.Context, c access.Caller, onlySecond bool
 			return problem.New(problem.ClusterState, "no second backup is enabled").WithAdvice("see 'gatehouse backup status'")
 		}
 	}
+	if err := a.checkTierKeepsBackup(onlySecond); err != nil {
+		return err
+	}
 	for _, w := range all {
 		// Try to write the latest entries first. Ignore errors: the backup may be being disabled because it
 		// is unusable.

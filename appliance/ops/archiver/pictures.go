@@ -146,7 +146,7 @@ func (w *writer) putPicture(ctx context.Context, o *writableArchive, name string
 	if err := w.State.View(func(v *state.View) error { named = v.HasBlob(name); return nil }); err != nil || !named {
 		return err == nil, err
 	}
-	return o.HasPicture(ctx, name)
+	return w.putTieredPicture(ctx, o, name)
 }
 
 // writeBacklog writes the older pictures that the archive lacks. It compares all pictures when the writer

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -55,8 +56,10 @@ func (a *Archiver) probeFromAllNodes(ctx context.Context, t Targets, data, ring 
 	}
 	id := rand.Text()
 	defer func() { err = errors.Join(err, backup.RemoveProbe(ctx, data, id), backup.RemoveProbe(ctx, ring, id)) }()
-	if err := errors.Join(backup.PutProbe(ctx, data, id), backup.PutProbe(ctx, ring, id)); err != nil {
-		return nil, withWriteAccessHint(err)
+	for _, target := range slices.Compact([]backup.Target{data, ring}) {
+		if err := backup.PutProbe(ctx, target, id); err != nil {
+			return nil, withWriteAccessHint(err)
+		}
 	}
 	request, err := json.Marshal(probeRequest{row.Target, row.Keys, row.Access, id})
 	if err != nil {

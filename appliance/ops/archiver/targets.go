@@ -181,7 +181,5 @@ func (a *Archiver) FetchPicture(ctx context.Context, name string, take func(io.R
 			unreachable = err
 		}
 	}
-	return cmp.Or(unreachable, fmt.Errorf("%w: %w", blob.ErrNotFound, cmp.Or(absent, errNoBackup)))
+	return cmp.Or(unreachable, fmt.Errorf("%w: %w", blob.ErrNotFound, cmp.Or(absent, ErrNoBackup)))
 }
-
-var errNoBackup = errors.New("there is no backup")

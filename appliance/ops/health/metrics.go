@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/cluster"
 	"gatehouse/cluster/replica"
@@ -56,6 +57,7 @@ type Sources struct {
 	Members    *membership.Service
 	Copies     *replica.Replica
 	Backup     *archiver.Archiver
+	Tier       *tier.Service
 	Anomalies  *anomaly.Monitor
 	Devices    func() []onnx.DeviceStatus
 	// Expiry returns when the API's certificate expires.
@@ -169,6 +171,7 @@ func (m *Metrics) RegisterSources(s Sources) {
 	m.registerCluster(s)
 	m.registerBackup(s.Backup)
 	m.registerStandbys(s.Backup)
+	m.registerTier(s.Tier)
 	m.registerDevices(s.Devices)
 	m.registerForwarding(s.Forward)
 	m.registerWebhooks(s.Webhooks)

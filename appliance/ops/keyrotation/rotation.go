@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/ops/tier"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -158,6 +159,19 @@ func (r *Rotator) resealRing(ctx context.Context) (int, error) {
 		}
 		*sealed, err = r.Keys.ResealField(place, *sealed)
 		return true, err
+	}
+	tierKeys, tierRows, err := r.sealedRows("meta", state.TierRow)
+	if err != nil {
+		return 0, err
+	}
+	for i := range tierKeys {
+		addResealed(of, "meta", tierKeys[i], tierRows[i], &command.Tier{}, func(t *command.Tier) (changed bool, err error) {
+			for _, target := range t.Targets {
+				one, failed := field(tier.AccessPlace(), &target.Access)
+				changed, err = changed || one, errors.Join(err, failed)
+			}
+			return changed, err
+		})
 	}
 	for _, name := range []string{state.AuthorityRow, state.BackupRow, state.SecondBackupRow} {
 		ks, rows, err := r.sealedRows("meta", name)

@@ -17,7 +17,8 @@ const (
 	orphanGrace = time.Hour
 )
 
-// Sweeper removes the blobs that no row of the state refers to. It is not safe for concurrent use.
+// Sweeper removes the blobs that no row of the state refers to, or that have moved to the storage tier. It is not
+// safe for concurrent use.
 type Sweeper struct {
 	state   *state.State
 	blobs   *blob.Store
@@ -36,7 +37,7 @@ func (s *Sweeper) Sweep(ctx context.Context) error {
 	err := s.blobs.Walk(ctx, func(name string, _ int64) error {
 		var named bool
 		var now int64
-		if err := s.state.View(func(v *state.View) error { named, now = v.HasBlob(name) || v.HasImports(), v.Time(); return nil }); err != nil {
+		if err := s.state.View(func(v *state.View) error { named, now = v.IsLocalBlob(name) || v.HasImports(), v.Time(); return nil }); err != nil {
 			return err
 		}
 		if named {

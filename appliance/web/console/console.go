@@ -28,6 +28,7 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
+	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
 	"gatehouse/store/state"
@@ -41,6 +42,7 @@ type Config struct {
 	Admin    *admin.Service
 	AuditLog *auditlog.Service
 	Backup   *archiver.Archiver
+	Tier     *tier.Service
 	Members  *membership.Service
 	Staff    *staff.Service
 	Webhooks *webhook.Notifier

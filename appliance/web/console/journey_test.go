@@ -162,6 +162,7 @@ func TestWithoutScript(t *testing.T) {
 		"blockFace", "judgeHit", "importList", "activateList", "undoList", "removeList", "screenName", "signInByPasskey", "signInToDemo",
 		"signInByProvider", "confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
 	others = append(others, "enableBackup", "runBackup", "changeBackupSecret", "disableBackup") // see TestBackups
+	others = append(others, "enableTier", "disableTier")                                        // see TestStorageTier
 	others = append(others, "changeTrust", "removeTrust", "approveTrust")                       // see TestTrustStore
 	left := map[string]bool{}
 	for _, l := range home.Leaves(t) {

@@ -172,6 +172,9 @@ func routeTable() []route {
 			requireStepUp((*requestContext).changeBackupSecret)),
 		post("runBackup", backupsPath+"/run", rolesOf("runBackup"), audit.BackupCreate, 0, (*requestContext).runBackup),
 		post("disableBackup", backupsPath+"/disable", rolesOf("disableBackup"), audit.BackupDisable, 0, requireStepUp((*requestContext).disableBackup)),
+		get("openTier", tierPath, rolesOf("getTier"), "", 0, (*requestContext).showTier),
+		post("enableTier", tierPath, rolesOf("enableTier"), audit.TierChange, 0, requireStepUp((*requestContext).enableTier)),
+		post("disableTier", tierPath+"/disable", rolesOf("disableTier"), audit.TierChange, 0, requireStepUp((*requestContext).disableTier)),
 
 		get("openGalleries", "/console/galleries", rolesOf("getGallery"), "", 0, (*requestContext).showGalleries),
 		post("rebuildGalleries", "/console/galleries/rebuild", rolesOf("rebuildGallery"), audit.GalleryRebuild, 0, (*requestContext).rebuildGalleries),

@@ -218,6 +218,7 @@ func TestExamples(t *testing.T) {
 	}
 	send(admin, "enableBackup", map[string]string{"target": t.TempDir(), "keys_target": t.TempDir(), "secret": secret.Text()}).Want(t, 200)
 	send(admin, "changeBackupSecret", map[string]string{"secret": secret.Text()}).Want(t, 200)
+	send(admin, "enableTier", map[string]string{"target": t.TempDir()}).Want(t, 200)
 	admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	send(admin, "unsealNode", nil).Want(t, 200)
 	all := 0

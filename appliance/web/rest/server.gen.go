@@ -476,6 +476,15 @@ type ServerInterface interface {
 	// SetQuota Limit what a tenant may use, or reserve workers for it
 	// (PUT /v1/tenants/{tenant}/quota)
 	SetQuota(w http.ResponseWriter, r *http.Request, tenant TenantID)
+	// DisableTier Bring the pictures back to the nodes, or give up a former target
+	// (DELETE /v1/tier)
+	DisableTier(w http.ResponseWriter, r *http.Request, params DisableTierParams)
+	// GetTier Show what the storage tier holds, and whether it works
+	// (GET /v1/tier)
+	GetTier(w http.ResponseWriter, r *http.Request)
+	// EnableTier Move old pictures to a folder or store that every node can write to
+	// (PUT /v1/tier)
+	EnableTier(w http.ResponseWriter, r *http.Request)
 	// RemoveTokenIssuer Stop accepting access tokens
 	// (DELETE /v1/token-issuer)
 	RemoveTokenIssuer(w http.ResponseWriter, r *http.Request)
@@ -6209,6 +6218,67 @@ func (siw *ServerInterfaceWrapper) SetQuota(w http.ResponseWriter, r *http.Reque
 	handler.ServeHTTP(w, r)
 }
 
+// DisableTier operation middleware
+func (siw *ServerInterfaceWrapper) DisableTier(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params DisableTierParams
+
+	// ------------- Optional query parameter "forget" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "forget", r.URL.Query(), &params.Forget, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "forget"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "forget", Err: err})
+		}
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.DisableTier(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// GetTier operation middleware
+func (siw *ServerInterfaceWrapper) GetTier(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetTier(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// EnableTier operation middleware
+func (siw *ServerInterfaceWrapper) EnableTier(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.EnableTier(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // RemoveTokenIssuer operation middleware
 func (siw *ServerInterfaceWrapper) RemoveTokenIssuer(w http.ResponseWriter, r *http.Request) {
 
@@ -7198,6 +7268,9 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants", wrapper.ListTenants)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants", wrapper.CreateTenant)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/quota", wrapper.SetQuota)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/tier", wrapper.DisableTier)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tier", wrapper.GetTier)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tier", wrapper.EnableTier)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/token-issuer", wrapper.RemoveTokenIssuer)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/token-issuer", wrapper.GetTokenIssuer)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/token-issuer", wrapper.SetTokenIssuer)

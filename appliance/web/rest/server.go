@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/appliance/ops/tenantimport"
+	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
 	"gatehouse/engine/picture"
@@ -64,6 +65,7 @@ type Config struct {
 	Staff    *staff.Service
 	Tokens   *accesstoken.Service
 	Backup   *archiver.Archiver
+	Tier     *tier.Service
 	Members  *membership.Service
 	Keys     *keyrotation.Rotator
 	Engine   *engine.Engine

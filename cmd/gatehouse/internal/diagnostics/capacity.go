@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"gatehouse/appliance/diagnostics/capacity"
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -27,6 +28,9 @@ The estimate is based on the cost of the verifications since the nodes started. 
 forecast uses the growth since the node started, over at most a week. There is no forecast
 in the first hour. Only the CPUs' part of the cost is known, so the estimate is too high
 for a node whose GPU is the bottleneck: measure that with 'gatehouse bench verify'.
+
+With a storage tier, it also forecasts the pictures on the nodes and in the tier, from
+those that arrived in the last week.
 
 Example:
   gatehouse capacity --server https://idv-1:8443,https://idv-2:8443,https://idv-3:8443`,
@@ -59,6 +63,7 @@ func runCapacity(ctx context.Context, c *cli.Call, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%w; run a verification, or run 'gatehouse loadtest'", err)
 	}
+	e.Tier = capacity.ForecastTier(nodes, time.Now())
 	cli.Show(c, e, describeCapacity)
 	if len(nodes) < members && !c.JSON {
 		fmt.Fprintf(c.Err, "gatehouse: the cluster has %d nodes; name all of them with --server, separated by commas\n", members)
@@ -87,6 +92,14 @@ func describeCapacity(e *capacity.Estimate) string {
 		fmt.Fprintf(&w, "  The first disk will be full on %s.\n", e.DiskFull.Format("2006-01-02"))
 	} else {
 		w.WriteString("  No disk is forecast to fill up.\n")
+	}
+	if f := e.Tier; f != nil {
+		size := func(bytes float64) string { return cli.GiB(int64(bytes)) }
+		fmt.Fprintf(&w, "  At %s of new pictures a day, those on each node level off at %s.\n", size(f.DailyBytes), size(f.NodeBytes))
+		fmt.Fprintf(&w, "  The storage tier holds %s, and will hold up to %s in a year.\n", size(f.Bytes), size(f.BytesInYear))
+		if f.Full != nil {
+			fmt.Fprintf(&w, "  The storage tier will be full on %s.\n", f.Full.Format(time.DateOnly))
+		}
 	}
 	if e.Measured < 50 {
 		fmt.Fprintf(&w, "  This is a rough estimate: it is based on only %s.\n", cli.Plural(int(e.Measured), "verification"))

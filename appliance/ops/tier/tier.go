@@ -1,0 +1,124 @@
+// Package tier moves the pictures of old sessions from the nodes to a folder or an object store, and reads them
+// from there. DESIGN.md explains why no picture is lost on the way.
+//
+// The package must never block the node, even if a target hangs.
+package tier
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/backup"
+	"gatehouse/store/blob"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+const (
+	// stepEvery is how often the leader looks for work. The other intervals are multiples of it.
+	stepEvery = time.Minute
+	// answerTimeout is how long a target may take, besides a second for each MiB. A reviewer waits that long at worst
+	// before the backup is asked.
+	answerTimeout = 10 * time.Second
+	// memoryBudget limits the pictures that the mover holds at once. The largest picture has 100 MiB.
+	memoryBudget = 128 << 20
+)
+
+// Backups is the part of the archiver that the tier uses.
+type Backups interface {
+	OwnArchives(ctx context.Context) ([]*backup.Archive, error)
+	FetchPicture(ctx context.Context, name string, take func(io.Reader, int64) error) error
+	ProbeLocation(ctx context.Context, l backup.Location) (unasked []string, err error)
+}
+
+// Config holds the tier's dependencies.
+type Config struct {
+	*proposal.Proposer
+	Cluster string
+	Data    string // the node's directory, which a tier must not overlap
+	State   *state.State
+	Keys    *keys.Store
+	Blobs   *blob.Store
+	Backups Backups
+	// CatchUp waits until the state has every entry that was committed before the call.
+	CatchUp  func(context.Context) error
+	HasSpace func(uint64) bool // reports whether Data has that many bytes free
+	// Stop is called with a blob.ErrSync; the process must then exit.
+	Stop    func(error)
+	Every   time.Duration // 0: a minute
+	Timeout time.Duration // for a target's answer; 0: ten seconds
+	Log     *slog.Logger
+}
+
+// Service is the storage tier on one node. It is safe for concurrent use, except that only one goroutine may
+// call Run or Step.
+type Service struct {
+	Config
+	wake    chan struct{}
+	memory  *semaphore.Weighted
+	backups *guard
+	work    *work // nil unless this node leads
+
+	mu      sync.Mutex
+	targets map[uint32]*target
+	free    int64 // of the current target; negative if unknown
+}
+
+// New returns a service, which moves nothing until Run is called.
+func New(c Config) *Service {
+	c.Every, c.Timeout = cmp.Or(c.Every, stepEvery), cmp.Or(c.Timeout, answerTimeout)
+	return &Service{Config: c, wake: make(chan struct{}, 1), memory: semaphore.NewWeighted(memoryBudget), backups: newGuard(c.Timeout),
+		targets: map[uint32]*target{}, free: -1}
+}
+
+// Wake makes Run take its next step at once, after a change of the configuration.
+func (s *Service) Wake() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run does the tier's work whenever this node leads and is unsealed, until ctx is done.
+func (s *Service) Run(ctx context.Context, isLeader func() bool) {
+	for ctx.Err() == nil {
+		begun, pause := time.Now(), s.Every
+		s.measureFreeSpace(ctx)
+		if !isLeader() || s.Keys.Sealed() {
+			s.work = nil
+		} else {
+			more, err := s.Step(ctx)
+			if err != nil && ctx.Err() == nil && !errors.Is(err, keys.ErrSealed) {
+				s.Log.Warn("the storage tier's work waits", "error", err)
+			}
+			if more { // leave half of the time to verifications
+				pause = min(pause, time.Since(begun))
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-s.wake:
+		case <-time.After(pause):
+		}
+	}
+}
+
+func (s *Service) config() (t *command.Tier, err error) {
+	err = s.State.View(func(v *state.View) error { t, err = v.Tier(); return err })
+	return t, err
+}
+
+// mark returns the mark of a picture in the tier, or nil.
+func (s *Service) mark(name string) (m *command.TieredBlob, err error) {
+	err = s.State.View(func(v *state.View) error { m, err = v.TieredBlob(name); return err })
+	return m, err
+}

@@ -1,0 +1,92 @@
+package console
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/store/backup"
+	"gatehouse/ui"
+)
+
+const (
+	tierPath  = backupsPath + "/tier"
+	tierTitle = "Storage tier"
+	// suggestedTierDays leaves the pictures on the nodes for the month in which most of them are looked at again.
+	suggestedTierDays = "30"
+)
+
+func (v *requestContext) showTier() error {
+	p, err := v.tierPage()
+	if err != nil {
+		return err
+	}
+	return v.render(tierTitle, p)
+}
+
+// tierPage describes the storage tier. As in the API, a tenant that does not run the cluster learns only whether there is one.
+func (v *requestContext) tierPage() (*ui.StorageTier, error) {
+	platform, err := v.isPlatformTenant()
+	if err != nil {
+		return nil, err
+	}
+	s, err := v.Tier.Status()
+	p := &ui.StorageTier{Form: newForm(), Enabled: s.Enabled, Platform: platform, MayChange: v.mayOpen("enableTier"), Days: suggestedTierDays}
+	if err != nil || !platform {
+		return p, err
+	}
+	p.Problem, p.AfterDays, p.Scrubbed, p.Repaired = s.Problem, s.AfterDays, s.Scrubbed, s.Repaired
+	if p.Status = (ui.Status{Text: "Working", Tone: "good", Icon: "check"}); s.Problem != "" {
+		p.Status = ui.Status{Text: "Needs attention", Tone: "bad", Icon: "warning"}
+	}
+	for _, t := range slices.Backward(s.Targets) {
+		p.Targets = append(p.Targets, ui.TierTarget{Address: t.Address, Size: formatSize(uint64(t.Bytes)), Current: t.Current, ReadOnly: t.Detached,
+			Pictures: t.Pictures, Deletions: t.Deletions})
+		if t.Current {
+			p.Target, p.Days = t.Address, strconv.Itoa(s.AfterDays)
+		}
+	}
+	return p, nil
+}
+
+func (v *requestContext) enableTier() error {
+	p, err := v.tierPage()
+	if err != nil {
+		return err
+	}
+	text := func(name string) string { return strings.TrimSpace(v.r.PostForm.Get(name)) }
+	p.Target, p.Days, p.AccessKey, p.Authority, p.TLS12 = text("target"), text("after_days"), text("access_key"), text("authority"), text("tls12") != ""
+	days, err := strconv.Atoi(p.Days)
+	if err != nil {
+		return &formError{tierTitle, p, problem.New(problem.BadValue, "enter the days as a whole number").WithField("after_days")}
+	}
+	unasked, err := v.Tier.Enable(v.ctx(), v.who, backup.Location{Address: p.Target, Access: backup.Credentials{Key: p.AccessKey, Secret: text("secret_key")},
+		Authority: p.Authority, AllowTLS12: p.TLS12}, days)
+	switch {
+	case err != nil:
+		return &formError{tierTitle, p, err}
+	case len(unasked) > 0:
+		return v.redirect(tierPath, "done", "tier-unchecked")
+	}
+	return v.redirect(tierPath, "done", "tier-changed")
+}
+
+func (v *requestContext) disableTier() error {
+	p, err := v.tierPage()
+	if err != nil {
+		return err
+	}
+	switch form := v.r.PostForm; {
+	case form.Get("forget") != "":
+		err = v.Tier.Forget(v.ctx(), v.who, form.Get("forget"))
+	case form.Get("confirm") != "":
+		err = v.Tier.Disable(v.ctx(), v.who)
+	default:
+		err = problem.New(problem.BadValue, "tick the box to confirm").WithField("confirm")
+	}
+	if err != nil {
+		return &formError{tierTitle, p, err}
+	}
+	return v.redirect(tierPath, "done", "tier-changed")
+}

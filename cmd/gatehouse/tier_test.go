@@ -1,0 +1,27 @@
+package main_test
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTierCommands(t *testing.T) {
+	s, dir := serve(t), t.TempDir()
+	for _, step := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"status", 0, "There is no storage tier"},
+		{"enable --to " + dir, 2, "--after"},
+		{"enable --to " + dir + " --after 3w", 2, "whole days"},
+		{"enable --to " + dir + " --after 30d", 0, "30 days after"},
+		{"status", 1, "no backup is enabled"},
+		{"forget " + dir, 1, "not a former target"},
+		{"disable", 0, "all pictures are on the nodes"},
+	} {
+		if o := s.as(t, "admin", words("tier "+step.args)...); o.code != step.code || !strings.Contains(o.stdout+o.stderr, step.want) {
+			t.Errorf("tier %s: %+v", step.args, o)
+		}
+	}
+}
