@@ -252,8 +252,8 @@ field:
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
 
 # 'make chaos' takes an hour and a half on two cores. Each part is also a target of its own.
-.PHONY: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults
-chaos: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults
+.PHONY: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults chaos-standby
+chaos: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults chaos-standby
 
 # Applies a million random commands. They differ on every run, so this is the likeliest to fail.
 chaos-generator:
@@ -286,6 +286,10 @@ chaos-faults: gatehouse
 	go run ./cmd/chaos --kills 200
 	go run ./cmd/chaos upgrade
 	go run ./cmd/chaos three --doc docs/reliability.md
+
+# Cuts a site with 100,000 sessions off, promotes its standby, and measures RPO and RTO (needs root).
+chaos-standby: gatehouse
+	go run ./cmd/chaos standby --doc docs/reliability.md
 
 clean:
 	rm -rf build gatehouse

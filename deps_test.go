@@ -48,7 +48,7 @@ var mayImport = map[string][]string{
 	"cmd/release":   {"", "installer"},      // builds the release bundles
 	"cmd/generate":  {"appliance", "store"}, // generates code and pages from the specifications
 	"cmd/eval":      {"", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "cluster", "store", "ui/chromium"},
-	"cmd/chaos":     {"appliance", "installer", "store/disk/killpoint", "store/earlier"}, // kills the real binary
+	"cmd/chaos":     {"appliance", "installer", "cmd/eval/past", "store/backup", "store/disk/killpoint", "store/earlier"}, // kills the real binary
 }
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.

@@ -32,6 +32,7 @@ func main() {
 type settings struct {
 	binary, samples, dir, figures string
 	kills, rounds, minutes        int
+	sessions                      int
 	nemesis, doc, releases        string
 	seed                          uint64
 	document, selfie, specimen    []byte
@@ -48,7 +49,8 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.rounds, "rounds", 0, "three: at most `N` rounds (default 0: as many as there is time for)")
 	flag.IntVar(&s.minutes, "minutes", 20, "three: begin no round after `N` minutes")
 	flag.StringVar(&s.nemesis, "nemesis", "", "three: only these `NAMES`, with commas")
-	flag.StringVar(&s.doc, "doc", "", "three: write what was found into this `FILE`")
+	flag.IntVar(&s.sessions, "sessions", 100_000, "standby: the cluster holds `N` sessions")
+	flag.StringVar(&s.doc, "doc", "", "three, standby: write what was found into this `FILE`")
 	flag.StringVar(&s.releases, "releases", "build/field",
 		"field: this release in DIR/now, another one in DIR/next, and a bare server in `DIR`/debian, which is made")
 	flag.Parse()
@@ -58,10 +60,10 @@ func run(ctx context.Context) error {
 			return err
 		}
 	}
-	if flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 ||
-		!slices.Contains([]string{"", "cluster", "failover", "field", "three", "upgrade"}, what) {
+	if flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 ||
+		!slices.Contains([]string{"", "cluster", "failover", "field", "standby", "three", "upgrade"}, what) {
 		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field [--releases DIR]|upgrade|three " +
-			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]]")
+			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {
 		var err error
@@ -93,7 +95,8 @@ func run(ctx context.Context) error {
 		return os.RemoveAll(s.dir)
 	}
 	f := &figures{dir: s.figures}
-	if measure := map[string]func(context.Context, *figures) error{"failover": s.failover, "field": s.installTest, "upgrade": s.upgrade}[what]; measure != nil {
+	measures := map[string]func(context.Context, *figures) error{"failover": s.failover, "field": s.installTest, "standby": s.standby, "upgrade": s.upgrade}
+	if measure := measures[what]; measure != nil {
 		if err := errors.Join(measure(ctx, f), f.err); err != nil {
 			if ctx.Err() != nil { // interrupted: nothing to inspect
 				return errors.Join(ctx.Err(), os.RemoveAll(s.dir))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -21,14 +20,11 @@ type host struct {
 	process *testbed.Process
 }
 
-// Addresses returns the machine's addresses. It has its own IP address, so it uses the product's default
-// ports.
 func (h *host) Addresses() (api, peer string, err error) {
-	a := h.Addr().String()
-	return a + ":8443", a + ":8444", nil
+	return localcluster.OnMachine(h.Machine).Addresses()
 }
 
-func (h *host) Data() string { return filepath.Join(h.Machine.Data(), "node") }
+func (h *host) Data() string { return localcluster.OnMachine(h.Machine).Data() }
 
 func (h *host) Start(ctx context.Context, c localcluster.Command) (localcluster.Process, error) {
 	p, err := h.Machine.Start(ctx, testbed.Command{Argv: c.Argv, Env: c.Env, Stdout: c.Stdout, Stderr: c.Stderr})

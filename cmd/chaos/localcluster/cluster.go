@@ -4,6 +4,7 @@
 package localcluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,6 +39,10 @@ type Config struct {
 	Host   func(name string) (Host, error)  // where a node runs; nil: on this machine, its data in Dir
 	Dial   Dialer                           // nil for the default dialer
 	Tell   func(format string, args ...any) // prints progress
+	// Prepare, if set, is called once the first node is set up, before it has a peer port. It must stop that node, and
+	// may then change its data.
+	Prepare func(context.Context, *Cluster) error
+	Timeout time.Duration // for forming the cluster; 0: two minutes
 }
 
 // Cluster is a cluster of node processes.
@@ -53,7 +58,7 @@ type Cluster struct {
 // Form creates a cluster: the first node is set up, and the others are invited and join. All are voters when
 // it returns.
 func Form(ctx context.Context, c Config) (_ *Cluster, err error) {
-	ctx, cancel := context.WithTimeout(ctx, formTime)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.Timeout, formTime))
 	defer cancel()
 	t := &Cluster{Config: c, ca: filepath.Join(c.Dir, "ca.pem"), profile: filepath.Join(c.Dir, "admin.json")}
 	defer func() {
@@ -71,10 +76,7 @@ func Form(ctx context.Context, c Config) (_ *Cluster, err error) {
 	}
 	first := t.Nodes[0]
 	c.Tell("%s starts, alone", first.Name)
-	if err := first.start(ctx, "--peer", first.Peer, "--node-name", first.Name); err != nil {
-		return nil, err
-	}
-	if err := t.setUp(ctx); err != nil {
+	if err := t.startFirst(ctx); err != nil {
 		return nil, err
 	}
 	for _, n := range t.Nodes[1:] {
@@ -84,6 +86,26 @@ func Form(ctx context.Context, c Config) (_ *Cluster, err error) {
 		}
 	}
 	return t, t.Steady(ctx)
+}
+
+// startFirst starts the first node and sets it up.
+func (c *Cluster) startFirst(ctx context.Context) error {
+	first := c.Nodes[0]
+	asMember := []string{"--peer", first.Peer, "--node-name", first.Name}
+	flags := asMember
+	if c.Prepare != nil {
+		flags = nil
+	}
+	if err := first.start(ctx, flags...); err != nil {
+		return err
+	}
+	if err := c.setUp(ctx); err != nil || c.Prepare == nil {
+		return err
+	}
+	if err := c.Prepare(ctx, c); err != nil {
+		return err
+	}
+	return first.start(ctx, asMember...)
 }
 
 // Start restarts a node that was killed or stopped.

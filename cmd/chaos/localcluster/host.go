@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"syscall"
+
+	"gatehouse/cmd/chaos/testbed"
 )
 
 // Host is where the program of a node runs.
@@ -38,6 +40,27 @@ type Process interface {
 
 // Dialer connects to nodes.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
+
+// OnMachine runs programs on a machine of a test bed.
+func OnMachine(m *testbed.Machine) Host { return machine{m} }
+
+type machine struct{ *testbed.Machine }
+
+// Addresses returns the product's default ports, because the machine has its own IP address.
+func (m machine) Addresses() (api, peer string, err error) {
+	a := m.Addr().String()
+	return a + ":8443", a + ":8444", nil
+}
+
+func (m machine) Data() string { return filepath.Join(m.Machine.Data(), "node") }
+
+func (m machine) Start(ctx context.Context, c Command) (Process, error) {
+	p, err := m.Machine.Start(ctx, testbed.Command{Argv: c.Argv, Env: c.Env, Stdout: c.Stdout, Stderr: c.Stderr})
+	if err != nil {
+		return nil, err
+	}
+	return p, nil
+}
 
 // Loopback runs programs on this machine; the node's files are in dir.
 func Loopback(dir, name string) Host { return loopback(filepath.Join(dir, name)) }

@@ -42,6 +42,15 @@ func (p *Endpoint) Dial(ctx context.Context, network, address string) (net.Conn,
 	return conn, err
 }
 
+// Listen listens on a TCP port of this endpoint, so that the harness can serve the machines across the test bed's network.
+func (p *Endpoint) Listen(port uint16) (l net.Listener, err error) {
+	err = inNamespace(p.namespace, func() (err error) {
+		l, err = net.Listen("tcp", netip.AddrPortFrom(p.address, port).String())
+		return err
+	})
+	return l, err
+}
+
 // inNamespace runs do in a network namespace. The sockets that it creates stay there.
 func inNamespace(namespace string, do func() error) error {
 	done := make(chan error, 1)

@@ -2,8 +2,10 @@
 package past
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
@@ -58,13 +60,41 @@ type decider struct {
 	caller  access.Caller
 	model   string
 	outcome string
-	blobs   *links
+	addBlob addBlob
 	tellers sync.Pool // event generators, which are not safe for concurrent use
 }
 
 // Fill fills a data directory with sessions of one outcome: state.Approved, or state.InReview, which leaves a
 // case. It returns the number added.
 func Fill(ctx context.Context, progress io.Writer, data string, by Owner, outcome string, sessions int) (added int, err error) {
+	return fill(ctx, progress, data, by, outcome, sessions, (&links{dir: filepath.Join(data, "blobs")}).add)
+}
+
+// FillForCopying is like Fill with approved sessions, but gives each picture a small file of its own that matches its
+// name, so that other nodes and a backup accept it.
+func FillForCopying(ctx context.Context, progress io.Writer, data string, by Owner, sessions int) (added int, err error) {
+	return fill(ctx, progress, data, by, state.Approved, sessions, func(random []byte) ([]byte, error) {
+		content := bytes.Repeat(random, linkSize/len(random))
+		sum := sha256.Sum256(content)
+		path, err := blobPath(filepath.Join(data, "blobs"), sum[:])
+		if err != nil {
+			return nil, err
+		}
+		return sum[:], os.WriteFile(path, content, 0o600)
+	})
+}
+
+// addBlob creates a picture's file from 32 random bytes, and returns its name.
+type addBlob func(random []byte) (name []byte, err error)
+
+// blobPath returns the path of a picture, whose folder it creates.
+func blobPath(blobs string, sum []byte) (string, error) {
+	name := hex.EncodeToString(sum)
+	dir := filepath.Join(blobs, name[:2], name[2:4])
+	return filepath.Join(dir, name), os.MkdirAll(dir, 0o700)
+}
+
+func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcome string, sessions int, blobs addBlob) (added int, err error) {
 	m, err := open(data)
 	if err != nil {
 		return 0, err
@@ -78,7 +108,7 @@ func Fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 		return 0, err
 	}
 	defer k.Seal()
-	d, err := newDecider(m, k, data, by, outcome)
+	d, err := newDecider(m, k, blobs, by, outcome)
 	if err != nil {
 		return 0, err
 	}
@@ -109,12 +139,12 @@ func Fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 	return int(done.Load()), err
 }
 
-func newDecider(m *direct, k *keys.Store, data string, by Owner, outcome string) (*decider, error) {
+func newDecider(m *direct, k *keys.Store, blobs addBlob, by Owner, outcome string) (*decider, error) {
 	p, err := pack.Open(gatehouse.DefaultPack.Bytes())
 	if err != nil {
 		return nil, err
 	}
-	d := &decider{direct: m, model: p.Calibration.Match.EmbeddingID, outcome: outcome, blobs: &links{dir: filepath.Join(data, "blobs")},
+	d := &decider{direct: m, model: p.Calibration.Match.EmbeddingID, outcome: outcome, addBlob: blobs,
 		acts:   &proposal.Proposer{Node: m.Node, Cluster: m, Now: time.Now, Rand: rand.Reader},
 		caller: access.Caller{Tenant: by.Tenant, Client: by.Client, Authn: access.ByKey}}
 	var wrapped []byte
@@ -191,7 +221,7 @@ func (d *decider) runSession(ctx context.Context) error {
 	for _, slot := range state.RequiredSlots(state.KindIdentity) {
 		name := t.Bytes(32)
 		if err == nil {
-			err = d.blobs.add(hex.EncodeToString(name))
+			name, err = d.addBlob(name)
 		}
 		e := t.Evidence(caller, &events.Verified{Session: one, Subject: person}, slot)
 		e.ObjectSha256 = name
@@ -276,9 +306,11 @@ const (
 	linksPerFile = 60_000
 )
 
-func (l *links) add(name string) error {
-	dir := filepath.Join(l.dir, name[:2], name[2:4])
-	path := filepath.Join(dir, name)
+func (l *links) add(name []byte) ([]byte, error) {
+	path, err := blobPath(l.dir, name)
+	if err != nil {
+		return nil, err
+	}
 	l.mu.Lock()
 	first := l.first
 	if l.n%linksPerFile == 0 {
@@ -286,16 +318,13 @@ func (l *links) add(name string) error {
 	}
 	l.n++
 	l.mu.Unlock()
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
 	if first == "" {
-		return os.WriteFile(path, member.Bytes(linkSize), 0o600)
+		return name, os.WriteFile(path, member.Bytes(linkSize), 0o600)
 	}
 	for {
 		err := os.Link(first, path)
 		if !errors.Is(err, os.ErrNotExist) { // the first is still being created
-			return err
+			return name, err
 		}
 		time.Sleep(time.Millisecond)
 	}
