@@ -297,7 +297,8 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 			return i.Action == action && i.Object == object && i.Tenant == a.Home.ID
 		})
 	}
-	if e := work.Erasures(); work.After != r.Index || !lists(audit.SessionCreate, lost) || lists(audit.SessionCreate, after) || len(e) != 1 || e[0].Subject != erased {
+	e := work.Erasures()
+	if work.After != r.Index || !lists(audit.SessionCreate, lost) || lists(audit.SessionCreate, after) || len(e) != 1 || e[0].Subject != erased {
 		t.Errorf("lost work after entry %d: %+v", r.Index, work)
 	}
 	nb.At(office).Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)

@@ -25,6 +25,9 @@ type Node struct {
 func (l Layout) ReadNode(data string) (*Node, error) {
 	dir := l.path(data)
 	b, err := os.ReadFile(filepath.Join(dir, "node.json"))
+	if errors.Is(err, fs.ErrNotExist) { // a standby's file has the same fields, and its keys are kept as a node's
+		b, err = os.ReadFile(filepath.Join(dir, "standby.json"))
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -9,6 +9,7 @@ type Backups struct {
 	Platform  bool // the user's tenant runs the cluster, and sees the details
 	Copy      bool // the cluster came from a trial restore
 	Backups   []Backup
+	Standbys  []Standby
 	MayChange bool
 }
 
@@ -24,6 +25,15 @@ type Backup struct {
 	Compared                 bool // Missing is known
 	Missing                  int  // pictures
 	Problems                 []BackupProblem
+}
+
+// Standby is a server at another site that follows the backup.
+type Standby struct {
+	ID, Name string
+	Status   Status
+	Lag      string // empty if it is unknown
+	Missing  int    // pictures
+	Problem  string
 }
 
 // BackupProblem is what is wrong with a backup, and what to do about it.

@@ -241,8 +241,9 @@ func (s *Standby) completePromotion(ctx context.Context) (*PromotionResult, erro
 	if len(p.Fence.Approvals) != 2 {
 		return nil, fmt.Errorf("%w: %s is damaged: it does not name two approvers", datadir.ErrData, datadir.StandbyFile)
 	}
-	out := &PromotionResult{Approvals: p.Fence.Approvals, Fenced: p.Fenced, LastHeartbeat: p.LastHeartbeat, RestoreResult: RestoreResult{Cluster: s.file.Cluster,
-		Data: s.Data, SealFile: s.file.SealFile, Index: p.Fence.Index, Until: p.Fence.Until, Erased: p.Fence.Until, Loss: p.Loss, ReadOnly: p.Detached}}
+	out := &PromotionResult{Approvals: p.Fence.Approvals, Fenced: p.Fenced, LastHeartbeat: p.LastHeartbeat}
+	out.RestoreResult = RestoreResult{Cluster: s.file.Cluster, Data: s.Data, SealFile: s.file.SealFile, Index: p.Fence.Index, Until: p.Fence.Until,
+		Erased: p.Fence.Until, Loss: p.Loss, ReadOnly: p.Detached}
 	if out.ReadOnly == "" {
 		if err := s.checkBackupWritable(ctx); err != nil { // the old site is fenced, so this one must serve
 			out.ReadOnly = err.Error()

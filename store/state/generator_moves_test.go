@@ -43,6 +43,7 @@ func (g *generator) moves(n int) {
 		{1, g.tariffMove},
 		{1, g.suspensionMove},
 		{1, g.tokenMove},
+		{1, g.standbyMove},
 		{2, g.presenceMove},
 		{3, g.kindMove},
 		{3, g.tierMove},

@@ -44,7 +44,21 @@ func (v *requestContext) backupsPage() (*ui.Backups, error) {
 			p.Backups = append(p.Backups, backupView(s, i == 1, v.Now()))
 		}
 	}
+	for _, s := range v.Backup.Standbys() {
+		p.Standbys = append(p.Standbys, standbyView(s))
+	}
 	return p, nil
+}
+
+func standbyView(s archiver.Standby) ui.Standby {
+	out := ui.Standby{ID: s.ID, Name: s.Name, Status: ui.Status{Text: "Following", Tone: "good", Icon: "check"}}
+	if s.Report != nil {
+		out.Lag, out.Missing = s.Lag.Round(time.Second).String(), s.Report.PicturesMissing
+	}
+	if s.Problem != "" {
+		out.Status, out.Problem = ui.Status{Text: "Needs attention", Tone: "warn", Icon: "warning"}, "The standby has a problem: "+s.Problem
+	}
+	return out
 }
 
 func backupView(s archiver.Status, second bool, now time.Time) ui.Backup {

@@ -15,7 +15,8 @@ import (
 
 func standbyLostCommand() cli.Command {
 	return cli.Command{
-		Name: "standby lost", Plain: true, Args: "--data DIR [--after INDEX] [--erasures]", Summary: "list the work that a replaced node has and the new site lacks",
+		Name: "standby lost", Plain: true, Args: "--data DIR [--after INDEX] [--erasures]",
+		Summary: "list the work that a replaced node has and the new site lacks",
 		Manual: `
 Run it on a stopped node of the old site. It lists what the node accepted after the last
 entry of the promoted standby: sessions, decisions, erasures, holds, and changes of

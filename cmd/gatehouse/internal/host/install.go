@@ -56,6 +56,9 @@ service access to the backup's folders, and starts the service. Only root needs 
 access to the files with the secret and the credentials. If the restore fails or is
 interrupted, the service is not started: repeat the command.
 
+--standby does the same with 'gatehouse standby init', and the service then follows the
+backup until it is promoted.
+
 It is safe to run the command again: it performs only the missing steps. It never
 restarts a node, and never replaces the release that a node runs.
 
@@ -174,7 +177,7 @@ func (in *installFlags) install(ctx context.Context, c *cli.Call, args []string)
 	if err := in.prepareJoin(c, i); err != nil {
 		return err
 	}
-	if in.restore.on {
+	if in.restore.on || in.restore.standby {
 		return in.installRestored(ctx, c, i, out)
 	}
 	steps, err := i.Steps()

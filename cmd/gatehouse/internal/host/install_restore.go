@@ -27,14 +27,16 @@ import (
 
 // restoreFlags are the flags that 'gatehouse install --restore' passes on to 'gatehouse restore'.
 type restoreFlags struct {
-	on    bool
-	given map[string]string
+	on      bool
+	standby bool // the node is filled by 'gatehouse standby init'
+	given   map[string]string
 }
 
 // define adds the flags of 'gatehouse restore', except those that are settings of the node.
 func (r *restoreFlags) define(fs *flag.FlagSet) {
 	r.given = map[string]string{}
 	fs.BoolVar(&r.on, "restore", false, "restore the cluster from a backup before the service starts: see 'gatehouse help restore'")
+	fs.BoolVar(&r.standby, "standby", false, "make this server a standby that follows a backup: see 'gatehouse help standby init'")
 	own := flag.NewFlagSet("restore", flag.ContinueOnError)
 	backupcmd.RestoreCommand().Flags(own)
 	own.VisitAll(func(f *flag.Flag) {
@@ -54,6 +56,9 @@ func (r *restoreFlags) define(fs *flag.FlagSet) {
 
 // checkRestore refuses flags that do not go together, before anything is changed.
 func (in *installFlags) checkRestore() error {
+	if in.restore.standby {
+		return in.checkStandby()
+	}
 	switch r := in.restore; {
 	case !r.on && len(r.given) > 0:
 		return fmt.Errorf("%w: --%s needs --restore", cli.ErrUsage, slices.Sorted(maps.Keys(r.given))[0])
@@ -68,9 +73,29 @@ func (in *installFlags) checkRestore() error {
 	return err
 }
 
+// checkStandby is checkRestore for --standby, which takes the flags that name a backup.
+func (in *installFlags) checkStandby() error {
+	r := in.restore
+	for _, name := range []string{"accept-loss", "approved-by", "cluster-is-gone", "copy", "until"} {
+		if _, given := r.given[name]; given {
+			return fmt.Errorf("%w: --%s cannot be combined with --standby", cli.ErrUsage, name)
+		}
+	}
+	switch {
+	case r.on || in.token != "" || in.root != "" || in.place:
+		return fmt.Errorf("%w: --standby cannot be combined with --restore, --join, --root or --place", cli.ErrUsage)
+	case r.given["from"] == "" || r.given["keys-from"] == "":
+		return fmt.Errorf("%w: --standby needs --from DIR and --keys-from DIR", cli.ErrUsage)
+	}
+	return nil
+}
+
 // installRestored installs the service with a node that is restored from a backup.
 func (in *installFlags) installRestored(ctx context.Context, c *cli.Call, i *installer.Installation, out installResult) error {
-	r := &restoreProcess{Call: c, flags: in.restore.given, program: i.Binary(i.Version)}
+	r := &restoreProcess{Call: c, flags: in.restore.given, program: i.Binary(i.Version), command: []string{"restore"}}
+	if in.restore.standby {
+		r.command, r.flags["node-name"] = []string{"standby", "init"}, in.config.Name
+	}
 	readOnly, _ := strconv.ParseBool(r.flags["copy"]) // false if the flag is absent
 	i.Restore = &installer.Restore{ReadOnly: readOnly, Run: r.run}
 	for _, name := range []string{"from", "keys-from"} {
@@ -114,6 +139,9 @@ func (in *installFlags) postRestoreAdvice(i *installer.Installation, steps []ins
 		text = "This server has no systemd: have your service manager run 'gatehouse run --config " + installer.ConfigFile +
 			"' as the user " + installer.User + ". Then:\n"
 	}
+	if in.restore.standby {
+		return strings.Replace(text, "restored node", "standby", 1) + "  - Check it: 'gatehouse standby status --data " + i.Data + "'."
+	}
 	text += "  - Use the credentials that you had: there is no setup code.\n"
 	if in.config.Certificate == "" {
 		text += "  - Give clients the node's new certificate, " + filepath.Join(i.Data, "tls", "cert.pem") + " (--ca).\n"
@@ -131,6 +159,7 @@ func (in *installFlags) postRestoreAdvice(i *installer.Installation, steps []ins
 type restoreProcess struct {
 	*cli.Call
 	program string
+	command []string
 	flags   map[string]string
 	secret  string
 	files   map[string][]byte // by flag: the content of files that only root may be able to read
@@ -154,7 +183,7 @@ func (r *restoreProcess) readFiles(ctx context.Context) (err error) {
 
 func (r *restoreProcess) run(ctx context.Context, as *syscall.Credential) error {
 	var stdout bytes.Buffer
-	cmd := exec.CommandContext(ctx, r.program, "restore")
+	cmd := exec.CommandContext(ctx, r.program, r.command...)
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = "/", strings.NewReader(r.secret), &stdout, r.Err
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: as, Pdeathsig: syscall.SIGTERM}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -184,7 +213,7 @@ func (r *restoreProcess) run(ctx context.Context, as *syscall.Credential) error 
 		return nil
 	}
 	for line := range strings.Lines(stdout.String()) {
-		if !strings.Contains(line, "gatehouse run ") { // the service starts the node
+		if !strings.Contains(line, "gatehouse run ") && !strings.HasPrefix(line, "Start it") { // the service starts the node
 			fmt.Fprint(r.Out, line)
 		}
 	}

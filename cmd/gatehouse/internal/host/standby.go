@@ -4,13 +4,12 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/offline"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -45,7 +44,7 @@ Example:
 // runStandby runs the directory's standby, if it has one, and reports whether a node is to run afterwards.
 func (r *runFlags) runStandby(ctx context.Context, c *cli.Call) (node bool, err error) {
 	if !datadir.IsStandby(r.config.Data) {
-		if _, err := os.Stat(filepath.Join(r.config.Data, "promotion.json")); r.standby && err != nil {
+		if _, err := offline.ReadPromotion(r.config.Data); r.standby && err != nil {
 			return false, fmt.Errorf("%w: there is no standby in %s: create one with 'gatehouse standby init'", datadir.ErrData, r.config.Data)
 		}
 		return true, nil

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"gatehouse/appliance/base/datadir"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer"
 	"gatehouse/installer/bundle"
@@ -162,7 +163,8 @@ You can roll back ('gatehouse upgrade back') until you finalise the
 upgrade ('gatehouse cluster finalise').
 
 Run the command as root, with a platform administrator's profile. The profile must
-include the address of this server's node.
+include the address of this server's node. A standby needs no profile: it is only tested
+and restarted.
 
 Exit codes: 0 the node runs the release; 1 failure, including an automatic
 rollback; 3 refused, nothing was changed: the message says why; 5 no node can be reached.
@@ -173,7 +175,7 @@ Example:
 			u := defineUpgrade(fs)
 			u.pack = defineRuntime(fs)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
-				return u.run(ctx, c, args, (*upgrade.Server).Apply)
+				return u.run(ctx, c, args, (*upgrade.Server).Apply, (*upgrade.Server).ApplyToStandby)
 			}
 		},
 	}
@@ -200,7 +202,7 @@ Example:
 			u := defineUpgrade(fs)
 			u.pack = defineRuntime(fs)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
-				return u.run(ctx, c, args, (*upgrade.Server).RollBackToPrevious)
+				return u.run(ctx, c, args, (*upgrade.Server).RollBackToPrevious, (*upgrade.Server).RollBackStandby)
 			}
 		},
 	}
@@ -248,6 +250,10 @@ func (u *upgradeFlags) connectUpgradeServer(ctx context.Context, c *cli.Call) (*
 	if err != nil {
 		return nil, err
 	}
+	return u.newServer(c, nodes), nil
+}
+
+func (u *upgradeFlags) newServer(c *cli.Call, nodes *upgradeCluster) *upgrade.Server {
 	var progress io.Writer = c.Out
 	if c.JSON {
 		progress = c.Err
@@ -262,15 +268,17 @@ func (u *upgradeFlags) connectUpgradeServer(ctx context.Context, c *cli.Call) (*
 			return provideCUDAPack(ctx, installer.Layout{Root: *u.root}, version, *u.pack)
 		},
 		Logf: func(format string, args ...any) { fmt.Fprintln(progress, cli.OneLine(fmt.Sprintf(format, args...))) },
-	}, nil
+	}
 }
 
-func (u *upgradeFlags) run(ctx context.Context, c *cli.Call, args []string, do func(*upgrade.Server, context.Context) error) error {
+func (u *upgradeFlags) run(ctx context.Context, c *cli.Call, args []string, do, onStandby func(*upgrade.Server, context.Context) error) (err error) {
 	if err := cli.CheckArgs(args); err != nil {
 		return err
 	}
-	s, err := u.connectUpgradeServer(ctx, c)
-	if err != nil {
+	var s *upgrade.Server
+	if datadir.IsStandby(u.data) {
+		s, do = u.newServer(c, nil), onStandby
+	} else if s, err = u.connectUpgradeServer(ctx, c); err != nil {
 		return err
 	}
 	err = do(s, ctx)
