@@ -123,6 +123,8 @@ func audited() (all []access.Route) {
 		switch r.Operation {
 		case "setup", "transferLeadership", "removeMember": // setup is for a node without a tenant
 			continue
+		case "removeStandby": // needs a standby: TestStandbyErases
+			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",
@@ -267,7 +269,7 @@ func TestNothingWithoutAgreement(t *testing.T) {
 		})
 	}))
 	// unsealNode needs a sealed node, below. The others need a backup, whose own events would change the state.
-	routes := except(audited(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup", "removeStandby")
+	routes := except(audited(), "unsealNode", "runBackup", "changeBackupSecret", "disableBackup")
 	routes = except(routes, "disableTier") // it needs a tier
 	if len(routes) < 28 {
 		t.Fatalf("only %d routes", len(routes))

@@ -135,7 +135,7 @@ func gatehouse(t *testing.T, args ...string) outcome {
 func needsProcess(word string) bool {
 	return slices.Contains([]string{
 		"verify", "face", "document", "models", "specimen", "bench", "loadtest", "run", "data", "restore", "backup", "cluster",
-		"install", "uninstall", "doctor", "config", "bundle", "upgrade", "support-bundle", "version",
+		"standby", "install", "uninstall", "doctor", "config", "bundle", "upgrade", "support-bundle", "version",
 	}, word)
 }
 

@@ -155,10 +155,10 @@ func (a *Archiver) newestReport(id string) (newest seenReport) {
 }
 
 // StandbyProblem describes the first standby that has a problem, or returns "". A sealed node reads no
-// reports, and so knows of none.
+// reports, and the standbys of a trial copy are production's.
 func (a *Archiver) StandbyProblem() string {
 	for _, s := range a.Standbys() {
-		if s.Problem != "" && !a.Keys.Sealed() {
+		if s.Problem != "" && !a.Keys.Sealed() && !IsCopy(a.State) {
 			return cmp.Or(s.Name, s.ID) + ": " + s.Problem
 		}
 	}

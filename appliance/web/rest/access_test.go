@@ -238,6 +238,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		switch r.Operation {
 		case "setup", "transferLeadership", "removeMember", "approveRules", "approveSettings", "approveTrust": // they need another node or person
 			continue
+		case "removeStandby": // it needs a standby: TestStandbyErases
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade
