@@ -36,6 +36,7 @@ import (
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
+	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tier"
@@ -52,6 +53,7 @@ import (
 	"gatehouse/store/blob"
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm"
 	"gatehouse/store/state"
 	"gatehouse/ui/document"
 )
@@ -70,6 +72,8 @@ type Config struct {
 	// moved to. By default it is created next to the data directory, so that a copy of the directory does not
 	// include it, and later starts use the previous path.
 	SealFile string
+	// HSM names the token for HSM slots and tenants' keys. The node sets its Ledger and Counter.
+	HSM hsm.Config
 	// Engine.Pack is the pack of --models, unless it is the first of Builtin.
 	Engine engine.Config
 	// GPUs is nil if the process lacks the CUDA libraries, so that no GPU can be added.
@@ -134,6 +138,8 @@ type Node struct {
 
 	lock        io.Closer
 	seal        *keys.Store
+	hsm         *hsm.Client // nil if the node has no HSM
+	hsmSlots    *hsmseal.Keeper
 	state       *state.State
 	blobs       *blob.Store
 	raft        *cluster.Node
@@ -294,7 +300,7 @@ func (n *Node) Open(ctx context.Context) (err error) {
 		return errors.Join(err, <-n.loaded)
 	}
 	n.openMembers()
-	if err := errors.Join(n.members.CheckMember(), n.openWatchdog()); err != nil {
+	if err := errors.Join(n.members.CheckMember(), n.openWatchdog(), n.openHSM()); err != nil {
 		return errors.Join(err, <-n.loaded)
 	}
 	n.apiHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
@@ -340,6 +346,7 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	if err := n.openAPI(); err != nil {
 		return err
 	}
+	n.unsealAtStart(ctx)
 	n.open.Store(true)
 	n.replica.Wake() // fetch what the node missed while it was down
 	return nil

@@ -372,7 +372,7 @@ func TestNothingWithoutItsLeaf(t *testing.T) {
 	h := hold(t)
 	t.Run("sealed", func(t *testing.T) {
 		h.all.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
-		h.refuses(t, "sealed", except(audited(), "unsealNode"), "sealed")
+		h.refuses(t, "sealed", except(audited(), "unsealNode", "resetHSMLogins"), "sealed")
 		h.all.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"file":true}`)).Want(t, 200)
 		h.ready(t)
 		h.untouched(t, "sealed")

@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/store/keys/hsm"
 	"gatehouse/store/testwait"
 )
 
@@ -70,7 +71,7 @@ func (c *threeNodes) rotation(t *testing.T) {
 
 	renewed := func(dir, want string) {
 		t.Helper()
-		_, by, err := offline.RenewCertificate(dir)
+		_, by, err := offline.RenewCertificate(t.Context(), dir, hsm.Config{})
 		if err != nil {
 			t.Fatal(err)
 		}

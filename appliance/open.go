@@ -86,12 +86,19 @@ func (n *Node) openKeys() error {
 	} else if err != nil {
 		return err
 	}
-	if n.SealFile != "" {
+	seal := n.seal.Status()
+	if n.SealFile != "" && (seal.Has(keys.File) || !seal.Has(keys.HSM)) {
 		if err := n.seal.SetKeyFilePath(n.SealFile); err != nil {
 			n.Log.Warn("--seal-file is ignored, because the file does not unseal this node", "error", err)
 		}
 	}
+	if seal.Manual {
+		n.Log.Warn("the node stays sealed, because 'gatehouse seal' sealed it", "next", "run 'gatehouse unseal --hsm'")
+		return nil
+	}
 	switch err := n.seal.UnsealFile(); {
+	case errors.Is(err, keys.ErrNoSlot) && seal.Has(keys.HSM):
+		n.Log.Info("the node will unseal itself with its HSM once its cluster has a leader")
 	case errors.Is(err, keys.ErrNoSlot):
 		n.Log.Warn("the node is sealed, because none of its slots is a key file")
 	case errors.Is(err, fs.ErrNotExist):
@@ -400,6 +407,20 @@ func (n *Node) announceStart(ctx context.Context) error {
 	return n.pipeline.Resume(ctx)
 }
 
+// onUnsealed loads what needs keys.
+func (n *Node) onUnsealed() {
+	n.faces.Load()
+	n.screening.Open()
+}
+
+// onSealed drops all plaintext from memory.
+func (n *Node) onSealed() {
+	n.faces.Drop()
+	n.screening.Drop()
+	n.kyc.Subjects.Directory.Drop()
+	n.jobs.Pause() // a gallery may have finished loading meanwhile
+}
+
 func (n *Node) openAPI() error {
 	sources := health.Sources{Node: n.raft, State: n.state, Keys: n.seal, Jobs: n.jobs, Disk: n.disk, Faces: n.faces, Lists: n.screening, Forward: n.forwarder,
 		Webhooks: n.webhooks, Connectors: n.connectors, Members: n.members, Copies: n.replica, Backup: n.archive, Devices: n.engine.Devices,
@@ -418,17 +439,14 @@ func (n *Node) openAPI() error {
 	if err != nil {
 		return err
 	}
+	administration := admin.New(admin.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, HSM: n.hsm, Name: n.Name,
+		Distributor: n.distributor, Opened: n.onUnsealed, Closing: n.jobs.Pause, Closed: n.onSealed})
+	n.openHSMSlots(administration)
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
-		Tier: n.tier,
-		Admin: admin.New(admin.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Name: n.Name, Distributor: n.distributor,
-			Opened: func() { n.faces.Load(); n.screening.Open() }, Closing: n.jobs.Pause, Closed: func() {
-				n.faces.Drop()
-				n.screening.Drop()
-				n.kyc.Subjects.Directory.Drop()
-				n.jobs.Pause() // a gallery may have finished loading meanwhile
-			}}),
+		Tier:  n.tier,
+		Admin: administration, HSM: n.hsmSlots,
 		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
 		Imports:  imports,

@@ -91,7 +91,7 @@ func (n *Node) copyTargets() (nodes []string, copies int) {
 // openMembers creates the components that communicate with other nodes. The Raft log must be open.
 func (n *Node) openMembers() {
 	n.distributor = keyrotation.New(keyrotation.Config{Proposer: n.proposer, Keys: n.seal, State: n.state, Raft: raftLeader{n.raft},
-		Members: &peerClient{n, peer.RPC}, CopyTargets: n.copyTargets, Stop: n.fail, Log: n.Log})
+		Members: &peerClient{n, peer.RPC}, CopyTargets: n.copyTargets, HSMToken: n.HSM.Token, Stop: n.fail, Log: n.Log})
 	n.members = membership.New(membership.Config{Proposer: n.proposer, Cluster: n.cluster, Release: n.Version, Address: n.Peer,
 		Name: n.Name, Raft: n.raft, State: n.state,
 		Keys: n.seal, Port: n.port, Identity: n.identity, Directory: n.directory, Local: n.localReport, OnLost: n.reassignJobs,

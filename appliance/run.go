@@ -162,6 +162,9 @@ func (n *Node) Close() error {
 	for _, d := range n.httpServers() {
 		errs = append(errs, d.Close())
 	}
+	if n.hsm != nil {
+		errs = append(errs, n.hsm.Close())
+	}
 	if n.faces != nil {
 		n.faces.Drop()
 	}

@@ -11,6 +11,7 @@ import (
 func (n *Node) supportSettings() map[string]string {
 	return map[string]string{
 		"data": n.Data, "listen": n.Listen, "names": strings.Join(n.Names, " "), "certificate": n.Certificate, "seal_file": n.SealFile,
+		"hsm_library": n.HSM.Library, "hsm_token": n.HSM.Token, "hsm_pin_file": n.HSM.PINFile,
 		"peer": n.Peer, "peer_listen": n.PeerListen, "node_name": n.Name,
 		"zone": n.Location.Zone, "site": n.Location.Site, "country": n.Location.Country,
 		"queue": fmt.Sprint(n.Queue), "stall": n.Stall.String(), "reserve_bytes": fmt.Sprint(n.Reserve), "workers": fmt.Sprint(n.engine.Workers()),

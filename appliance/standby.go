@@ -27,7 +27,7 @@ func RunStandby(ctx context.Context, c Config, listening func(address string)) (
 	if _, refusals := c.validate(); len(refusals) > 0 {
 		return nil, refusals[0]
 	}
-	s, err := offline.OpenStandby(ctx, offline.StandbyConfig{Data: c.Data, SealFile: c.SealFile, Reserve: c.Reserve, Every: c.BackupEvery / 5,
+	s, err := offline.OpenStandby(ctx, offline.StandbyConfig{Data: c.Data, SealFile: c.SealFile, HSM: c.HSM, Reserve: c.Reserve, Every: c.BackupEvery / 5,
 		Watch: 6 * c.BackupEvery, Log: c.Log, Now: c.Now})
 	if err != nil {
 		return nil, err

@@ -83,6 +83,9 @@ func (c *Config) validate() (*datadir.NodeFile, settingErrors) {
 		}
 		all.add(setting, err)
 	}
+	if c.HSM.IsSet() {
+		all.add("hsm-library", c.HSM.Validate())
+	}
 	all = append(all, c.checkAddresses()...)
 	all = append(all, c.Capture.validate()...)
 	all.add("demo", c.checkDemo(node))
@@ -158,7 +161,10 @@ func (c *Config) checkUniqueMember(node *datadir.NodeFile) (all settingErrors) {
 
 // collectWarnings returns the problems that let the node start but keep it from working fully.
 func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
-	if node != nil && c.SealFile != "" {
+	if _, err := c.HSM.PINWritten(); err != nil && c.HSM.IsSet() {
+		all.add("hsm-pin-file", fmt.Errorf("%w: the node cannot log in to its HSM", err))
+	}
+	if node != nil && c.SealFile != "" && !c.HSM.IsSet() {
 		if err := unix.Access(c.SealFile, unix.R_OK); err != nil {
 			all.add("seal-file", fmt.Errorf("the key file %s cannot be read: %w: the node may start sealed", c.SealFile, err))
 		}

@@ -79,6 +79,10 @@ type GalleryCheck struct {
 func (*Galleries) template() string { return "galleries" }
 
 // SealedPage is the page that a sealed node shows to users who may unseal it.
-type SealedPage struct{ Form }
+type SealedPage struct {
+	Form
+	HasKeyFile, HasHSM bool
+	HSMProblem         string // why the node has not unsealed itself
+}
 
 func (*SealedPage) template() string { return "sealed" }

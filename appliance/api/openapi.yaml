@@ -303,7 +303,7 @@ paths:
       x-traits: [sealed, local]
       tags: [administration]
       summary: Unseal the node
-      description: Send a passphrase, one share at a time, or `file` to try the key files on the server.
+      description: Send a passphrase, one share at a time, `file` to try the key files on the server, or `hsm` to ask its HSM.
       requestBody:
         required: true
         content:
@@ -319,6 +319,25 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/seal/hsm/reset:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    post:
+      operationId: resetHSMLogins
+      x-roles: [platform_admin]
+      x-audit: seal.hsm.reset
+      x-client: ResetHSMLogins
+      x-traits: [sealed]
+      tags: [administration]
+      summary: Allow HSM logins again after wrong PINs
+      description: Clears the cluster's count. After a wrong PIN, each node logs in only if its PIN file was written since.
+      responses:
+        "200": {description: Status of the seal, content: {application/json: {schema: {$ref: "#/components/schemas/Seal"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/seal/slots:
@@ -344,6 +363,7 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/seal/slots/{slot}:
@@ -5397,6 +5417,15 @@ components:
         shares_given: {type: integer}
         shares_needed: {type: integer}
         warning: {type: string}
+        manual: {type: boolean, description: "An operator has sealed the node, so its HSM does not unseal it automatically"}
+        hsm: {$ref: "#/components/schemas/SealHSM"}
+    SealHSM:
+      type: object
+      required: [token, failed_logins]
+      properties:
+        token: {type: string, description: Label of the node's token; empty if none is configured}
+        failed_logins: {type: integer, description: "Logins of all nodes that were rejected or are unresolved; at 2, no node logs in"}
+        problem: {type: string, description: Why the node cannot use its HSM slots}
     SealSlot:
       type: object
       required: [id, kind, created_at]
@@ -5407,6 +5436,8 @@ components:
         path: {type: string}
         threshold: {type: integer}
         shares: {type: integer}
+        hsm_token: {type: string}
+        hsm_key: {type: string, description: Label of the key in the HSM}
     SlotRequest:
       type: object
       required: [kind]
@@ -5414,6 +5445,7 @@ components:
       properties:
         kind: {$ref: "#/components/schemas/SealSlotKind"}
         path: {type: string, maxLength: 4096, description: Path of the key file on the server}
+        hsm_key: {type: string, maxLength: 128, description: Label of an existing AES key; by default the node generates and rotates its own}
         passphrase: {type: string, minLength: 15, maxLength: 1024}
         threshold: {type: integer, minimum: 2, maximum: 16}
         shares: {type: integer, minimum: 2, maximum: 16}
@@ -5430,6 +5462,7 @@ components:
       maxProperties: 1
       additionalProperties: false
       properties:
+        hsm: {type: boolean}
         file: {type: boolean}
         passphrase: {type: string, maxLength: 1024}
         share: {type: string, maxLength: 512}
@@ -6969,7 +7002,7 @@ components:
     ConsentChannel: {type: string, enum: [branch, web, app, phone, paper]}
     ClientCredential: {type: string, enum: [key, certificate]}
     UserState: {type: string, enum: [invited, active, disabled], description: "An invited user has not chosen yet how to sign in"}
-    SealSlotKind: {type: string, enum: [file, passphrase, shamir]}
+    SealSlotKind: {type: string, enum: [file, passphrase, shamir, hsm]}
     MemberRole: {type: string, enum: [leader, voter, joining, inference]}
     Capacity:
       type: object

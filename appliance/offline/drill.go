@@ -108,7 +108,7 @@ func (o *openedBackup) trialRestore(ctx context.Context, scratch string, grace t
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	r := RestoreOptions{Data: dir, SealFile: filepath.Join(dir, "key"), Copy: true}
-	s, err := o.rebuildState(ctx, r.Data, r.SealFile)
+	s, err := o.rebuildState(ctx, r.Data, keys.KeyFile{Path: r.SealFile})
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (o *openedBackup) requirePictures(ctx context.Context, s *rebuiltState, gra
 // them.
 func NodeDrill(ctx context.Context, own *keys.Store, a *backup.Archive, k *backup.KeyArchive, branch uint64, dir string) (facts map[string]string, err error) {
 	o := &openedBackup{Source: Source{Progress: func(string, int, int) {}}, archive: a, keys: k, branch: branch, nodeKeys: own}
-	s, err := o.rebuildState(ctx, dir, "")
+	s, err := o.rebuildState(ctx, dir, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -25,7 +25,8 @@ type JoinOptions struct {
 	Peer     string // address at which the other nodes reach this node
 	Listen   string // peer listen address; empty: Peer
 	Name     string
-	SealFile string // empty: Data.seal
+	SealFile string     // empty: Data.seal
+	HSM      HSMOptions // if set, the node gets an HSM slot and no key file
 	Version  string
 }
 
@@ -47,9 +48,12 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 	if j.Data, err = filepath.Abs(j.Data); err != nil {
 		return nil, err
 	}
-	if j.SealFile, err = datadir.KeyFilePath(j.SealFile, j.Data); err != nil {
+	sealer, err := NewSealer(j.Data, j.SealFile, j.HSM)
+	if err != nil {
 		return nil, err
 	}
+	defer sealer.Close()
+	j.SealFile = sealer.KeyFile()
 	if err := j.check(); err != nil {
 		return nil, err
 	}
@@ -69,6 +73,9 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(j.Data, "peer")), os.Remove(mark))
 		}
 	}()
+	if err := sealer.Check(ctx); err != nil {
+		return nil, err
+	}
 	identity, err := membership.OpenIdentity(filepath.Join(j.Data, "peer"))
 	if err != nil {
 		return nil, err
@@ -83,7 +90,7 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 	}
 	node := id.New(id.Node, time.Now(), rand.Reader)
 	w, err := membership.Join(ctx, token, membership.JoinRequest{Node: node, Name: j.Name, Address: j.Peer, Request: request, Receiver: receiver.Public(),
-		Release: j.Version, Commands: command.Version, Clock: time.Now().UTC()})
+		Release: j.Version, Commands: command.Version, Needs: minVersion(sealer.Method()), Clock: time.Now().UTC()})
 	if err != nil {
 		return nil, err
 	}
@@ -98,10 +105,7 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 	if err := directory.Set(w.Index, w.Members, w.Trusted); err != nil {
 		return nil, err
 	}
-	_, err = keys.Receive(j.Data, token.Cluster, receiver, w.Keys, node, rand.Reader, func(s *keys.Store) error {
-		_, err := s.AddKeyFile(j.SealFile)
-		return err
-	})
+	_, err = keys.Receive(j.Data, token.Cluster, receiver, w.Keys, node, rand.Reader, sealer.FirstSlot(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -121,8 +125,10 @@ func (j *JoinOptions) check() error {
 	if err := requireEmptyDir(j.Data, "a node can only join with a new or empty directory"); err != nil {
 		return err
 	}
-	if err := datadir.CheckNewKeyFile(j.SealFile); err != nil {
-		return err
+	if j.SealFile != "" {
+		if err := datadir.CheckNewKeyFile(j.SealFile); err != nil {
+			return err
+		}
 	}
 	host, port, err := net.SplitHostPort(j.Peer)
 	if err != nil || host == "" || port == "" || port == "0" || net.ParseIP(host).IsUnspecified() {

@@ -4,6 +4,7 @@ package offline
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
@@ -20,6 +21,7 @@ import (
 	"gatehouse/store/disk"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm"
 	"gatehouse/store/state"
 )
 
@@ -61,8 +63,8 @@ func MoveMember(dir, node, address string) (err error) {
 
 // RenewCertificate issues a new certificate to a stopped node, using the cluster CA in the node's own state.
 // It is for a node whose certificate has expired, so that no other node accepts its renewal request. It needs
-// the node's key file. If the CA was rotated while the node was down, no member trusts the new certificate.
-func RenewCertificate(dir string) (cert, authority *x509.Certificate, err error) {
+// the node's key file or HSM. If the CA was rotated while the node was down, no member trusts the new certificate.
+func RenewCertificate(ctx context.Context, dir string, token hsm.Config) (cert, authority *x509.Certificate, err error) {
 	f, dir, done, err := openStoppedNode(dir)
 	if err != nil {
 		return nil, nil, err
@@ -72,7 +74,12 @@ func RenewCertificate(dir string) (cert, authority *x509.Certificate, err error)
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := k.UnsealFile(); err != nil {
+	sealer, err := NewSealer(dir, "", HSMOptions{Config: token})
+	if err != nil {
+		return nil, nil, err
+	}
+	defer sealer.Close()
+	if err := sealer.Unseal(ctx, k); err != nil {
 		return nil, nil, fmt.Errorf("cannot unseal the cluster CA's key: %w", err)
 	}
 	defer k.Seal()

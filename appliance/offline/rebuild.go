@@ -233,7 +233,7 @@ func (o *openedBackup) findErasuresAfter(ctx context.Context, branch, index uint
 
 // rebuildState writes the newest state and its keys into a folder, and checks its audit logs against
 // their signed checkpoints.
-func (o *openedBackup) rebuildState(ctx context.Context, dir, sealFile string) (r *rebuiltState, err error) {
+func (o *openedBackup) rebuildState(ctx context.Context, dir string, slot keys.Method) (r *rebuiltState, err error) {
 	s, loss, err := o.rebuildNewestState(ctx, filepath.Join(dir, "state.db"))
 	if err != nil {
 		return nil, err
@@ -260,6 +260,9 @@ func (o *openedBackup) rebuildState(ctx context.Context, dir, sealFile string) (
 			return fmt.Errorf("%w: the backup uses version %d of the commands, this program supports up to %d: restore with %s",
 				command.ErrUnknown, active, command.Version, membership.RequiredRelease(v, active))
 		}
+		if v.Version() < uint64(minVersion(slot)) {
+			return errors.New("the backup is too old for an HSM slot: restore with a key file, and finalise the upgrade first")
+		}
 		ring, err = v.KeyRing()
 		return ignoreError(err, state.ErrNotFound)
 	})
@@ -272,7 +275,7 @@ func (o *openedBackup) rebuildState(ctx context.Context, dir, sealFile string) (
 			err = o.keys.CheckCopyExists(ctx, [32]byte(ring.Sum))
 		}
 	} else {
-		r.keys, err = o.restoreKeys(ctx, r, ring, dir, sealFile)
+		r.keys, err = o.restoreKeys(ctx, r, ring, dir, slot)
 	}
 	if err != nil {
 		return r, err

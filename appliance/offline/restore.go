@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"gatehouse/appliance/base/datadir"
@@ -23,14 +24,16 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/disk"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
 // RestoreOptions configures Restore.
 type RestoreOptions struct {
 	Source
-	Data     string // directory, which must be new or empty
-	SealFile string // empty: Data.seal
+	Data     string     // directory, which must be new or empty
+	SealFile string     // empty: Data.seal
+	HSM      HSMOptions // if set, the node gets an HSM slot and no key file
 	Approved []string
 	Until    time.Time // zero: the newest state
 	// Copy leaves the backup untouched, and creates a cluster that sends no webhooks or audit events.
@@ -75,13 +78,13 @@ type RestoreResult struct {
 // which is then the whole cluster. A refused restore leaves nothing behind, and an interrupted one
 // can be repeated. Errors: ErrData, and those of package backup.
 func Restore(ctx context.Context, r RestoreOptions, now time.Time) (out *RestoreResult, err error) {
-	err = r.fillNewDir(ctx, func(o *openedBackup) error {
+	err = r.fillNewDir(ctx, func(o *openedBackup, slot keys.Method) error {
 		watched, watch, err := r.startWriterWatch(ctx, o)
 		if err != nil {
 			return err
 		}
 		defer watch.stop()
-		out, err = r.restore(watched, o, watch, now)
+		out, err = r.restore(watched, o, slot, watch, now)
 		if cause := context.Cause(watched); err != nil && cause != nil {
 			return cause
 		}
@@ -91,13 +94,16 @@ func Restore(ctx context.Context, r RestoreOptions, now time.Time) (out *Restore
 }
 
 // fillNewDir opens the backup, prepares the directory and calls fill. If that fails, it removes what was written.
-func (r *RestoreOptions) fillNewDir(ctx context.Context, fill func(*openedBackup) error) (err error) {
+func (r *RestoreOptions) fillNewDir(ctx context.Context, fill func(*openedBackup, keys.Method) error) (err error) {
 	if r.Data, err = filepath.Abs(r.Data); err != nil {
 		return err
 	}
-	if r.SealFile, err = datadir.KeyFilePath(r.SealFile, r.Data); err != nil {
+	sealer, err := NewSealer(r.Data, r.SealFile, r.HSM)
+	if err != nil {
 		return err
 	}
+	defer sealer.Close()
+	r.SealFile = sealer.KeyFile()
 	for _, folder := range []string{r.Target, r.Keys} {
 		if top, err := filepath.Abs(folder); err == nil && (strings.HasPrefix(r.Data, top+"/") || strings.HasPrefix(r.SealFile, top+"/")) {
 			return fmt.Errorf("%w: the node and its key file must not be inside the backup, %s", datadir.ErrData, folder)
@@ -115,24 +121,28 @@ func (r *RestoreOptions) fillNewDir(ctx context.Context, fill func(*openedBackup
 		return err
 	}
 	_, absent := os.Stat(r.Data)
-	if err := r.prepareDir(); err != nil {
+	if err := r.prepareDir(func() error { return sealer.Discard(ctx, o.archive.Cluster) }); err != nil {
 		return err
 	}
 	defer func() {
 		if err != nil && ctx.Err() == nil {
-			if err = errors.Join(err, r.removePartialRestore(), os.Remove(filepath.Join(r.Data, datadir.RestoreMarker))); absent != nil {
-				err = errors.Join(err, os.Remove(r.Data))
+			err = errors.Join(err, sealer.Discard(ctx, o.archive.Cluster), r.removePartialRestore(), os.Remove(filepath.Join(r.Data, datadir.RestoreMarker)))
+			if absent != nil {
+				err = errors.Join(err, ignoreError(os.Remove(r.Data), syscall.ENOTEMPTY)) // the count of failed HSM logins stays
 			}
 		}
 	}()
 	if err := datadir.Harden(); err != nil { // must run before any key is in memory
 		return err
 	}
-	return fill(o)
+	if err := sealer.Check(ctx); err != nil {
+		return err
+	}
+	return fill(o, sealer.Method())
 }
 
-func (r *RestoreOptions) restore(ctx context.Context, o *openedBackup, watch *writerWatch, now time.Time) (_ *RestoreResult, err error) {
-	s, err := o.rebuildState(ctx, r.Data, r.SealFile)
+func (r *RestoreOptions) restore(ctx context.Context, o *openedBackup, slot keys.Method, watch *writerWatch, now time.Time) (_ *RestoreResult, err error) {
+	s, err := o.rebuildState(ctx, r.Data, slot)
 	if err != nil {
 		return nil, err
 	}
@@ -173,14 +183,22 @@ func (o *openedBackup) checkWritable(ctx context.Context) error {
 	return backup.RemoveProbe(ctx, o.data, id)
 }
 
-// prepareDir prepares a data directory that is new, empty, or left by an interrupted restore.
-func (r *RestoreOptions) prepareDir() error {
+// prepareDir prepares a data directory that is new, empty, or left by an interrupted restore. In that case it
+// calls discardKeys before it deletes the files.
+func (r *RestoreOptions) prepareDir(discardKeys func() error) error {
 	mark := filepath.Join(r.Data, datadir.RestoreMarker)
 	b, err := os.ReadFile(mark)
 	if err == nil {
 		if before := strings.TrimSpace(string(b)); before != r.SealFile {
-			return fmt.Errorf("%w: the interrupted restore into %s was begun with --seal-file %s: repeat it with the same flag",
-				datadir.ErrData, r.Data, before)
+			flag := "--seal-file " + before
+			if before == "" {
+				flag = "--hsm-token"
+			}
+			return fmt.Errorf("%w: the interrupted restore into %s was begun with %s: repeat it with the same flag",
+				datadir.ErrData, r.Data, flag)
+		}
+		if err := discardKeys(); err != nil {
+			return err
 		}
 		return r.removePartialRestore()
 	}
@@ -190,8 +208,10 @@ func (r *RestoreOptions) prepareDir() error {
 	if err := requireEmptyDir(r.Data, "a backup can only be restored into a new or empty directory"); err != nil {
 		return err
 	}
-	if err := datadir.CheckNewKeyFile(r.SealFile); err != nil {
-		return err
+	if r.SealFile != "" { // checked before the cleanup of a failed restore could delete another node's file
+		if err := datadir.CheckNewKeyFile(r.SealFile); err != nil {
+			return err
+		}
 	}
 	if err := disk.MkdirAll(r.Data); err != nil {
 		return err
@@ -206,7 +226,7 @@ func requireEmptyDir(dir, why string) error {
 		return err
 	}
 	for _, f := range files {
-		if f.Name() != datadir.LostFound {
+		if f.Name() != datadir.LostFound && f.Name() != datadir.HSMLedger {
 			return fmt.Errorf("%w: %s is not empty (it contains %s): %s", datadir.ErrData, dir, f.Name(), why)
 		}
 	}
@@ -221,7 +241,7 @@ func (r *RestoreOptions) removePartialRestore() error {
 	}
 	errs := []error{ignoreError(os.Remove(r.SealFile), fs.ErrNotExist)}
 	for _, f := range files {
-		if name := f.Name(); name != datadir.LostFound && name != datadir.RestoreMarker {
+		if name := f.Name(); name != datadir.LostFound && name != datadir.RestoreMarker && name != datadir.HSMLedger {
 			errs = append(errs, os.RemoveAll(filepath.Join(r.Data, name)))
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
@@ -17,9 +16,9 @@ import (
 // restoreKeys writes the key-ring of a rebuilt state into dir. A cluster's state records which key-ring it
 // uses. A single node's state does not, so each candidate key-ring is tested against the state's encrypted
 // keys.
-func (o *openedBackup) restoreKeys(ctx context.Context, r *rebuiltState, ring *command.Ring, dir, sealFile string) (*keys.Store, error) {
+func (o *openedBackup) restoreKeys(ctx context.Context, r *rebuiltState, ring *command.Ring, dir string, slot keys.Method) (*keys.Store, error) {
 	if ring != nil {
-		k, err := o.restoreKeyRing(ctx, ring.Sum, dir, sealFile)
+		k, err := o.restoreKeyRing(ctx, ring.Sum, dir, slot)
 		if errors.Is(err, backup.ErrMissing) {
 			err = backup.ErrStaleKeys
 		}
@@ -33,7 +32,7 @@ func (o *openedBackup) restoreKeys(ctx context.Context, r *rebuiltState, ring *c
 	for _, sum := range sums {
 		err := o.checkKeyRing(ctx, r.State, sum[:], dir)
 		if err == nil {
-			return o.restoreKeyRing(ctx, sum[:], dir, sealFile)
+			return o.restoreKeyRing(ctx, sum[:], dir, slot)
 		}
 		if !errors.Is(err, backup.ErrStaleKeys) && !errors.Is(err, backup.ErrSecret) && !backup.IsDataLoss(err) {
 			return nil, err
@@ -45,8 +44,8 @@ func (o *openedBackup) restoreKeys(ctx context.Context, r *rebuiltState, ring *c
 	return nil, first
 }
 
-func (o *openedBackup) restoreKeyRing(ctx context.Context, sum []byte, dir, sealFile string) (*keys.Store, error) {
-	return o.keys.Restore(ctx, o.secret, sum, dir, rand.Reader, func(k *keys.Store) error { _, err := k.AddKeyFile(sealFile); return err })
+func (o *openedBackup) restoreKeyRing(ctx context.Context, sum []byte, dir string, slot keys.Method) (*keys.Store, error) {
+	return o.keys.Restore(ctx, o.secret, sum, dir, rand.Reader, firstSlot(ctx, slot))
 }
 
 // checkKeyRing checks that a key-ring opens the key of every tenant and subject. Error: backup.ErrStaleKeys.
@@ -55,7 +54,7 @@ func (o *openedBackup) checkKeyRing(ctx context.Context, s *state.State, sum []b
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	k, err := o.restoreKeyRing(ctx, sum, dir, filepath.Join(dir, "key"))
+	k, err := o.restoreKeyRing(ctx, sum, dir, keys.Shares{Threshold: 2, Count: 2}) // the shares are dropped, so no secret reaches the disk
 	if err != nil {
 		return err
 	}

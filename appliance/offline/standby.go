@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/blob"
 	"gatehouse/store/disk"
 	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm"
 	"gatehouse/store/state"
 )
 
@@ -34,6 +35,7 @@ const (
 type StandbyConfig struct {
 	Data     string
 	SealFile string // where the key file was moved to; empty: where it was
+	HSM      hsm.Config
 	Reserve  uint64 // free bytes that pictures leave on the disk
 	// Every, Timeout and Watch default to followEvery, targetTimeout and backup.WatchTime.
 	Every, Timeout, Watch time.Duration
@@ -45,10 +47,11 @@ type StandbyConfig struct {
 // writes, until two people promote it. It is safe for concurrent use.
 type Standby struct {
 	StandbyConfig
-	lock  io.Closer
-	keys  *keys.Store
-	state *state.State
-	blobs *blob.Store
+	lock   io.Closer
+	keys   *keys.Store
+	sealer *Sealer
+	state  *state.State
+	blobs  *blob.Store
 
 	// work is held for a round of following, and for a promotion. It guards the fields up to mu.
 	work     sync.Mutex
@@ -64,6 +67,7 @@ type Standby struct {
 	mu        sync.Mutex
 	progress  standbyProgress
 	approvals []approval
+	hsmErr    error // of the last attempt to replace the HSM key
 }
 
 // OpenStandby opens and unseals the directory of a standby. It does not read the backup.
@@ -124,15 +128,6 @@ func (s *Standby) openDir(ctx context.Context) (err error) {
 	return err
 }
 
-func (s *Standby) unseal(context.Context) error {
-	if s.SealFile != "" {
-		if err := s.keys.SetKeyFilePath(s.SealFile); err != nil {
-			return err
-		}
-	}
-	return s.keys.UnsealFile()
-}
-
 // Run follows the backup until ctx ends or the standby is promoted. It returns the promotion's result, or nil.
 // The directory is a node's once it has returned a result and the standby is closed. An error is fatal, and is
 // never caused by the backup being damaged or unreachable.
@@ -147,6 +142,7 @@ func (s *Standby) Run(ctx context.Context) (*PromotionResult, error) {
 	defer s.stopBackground()
 	loops.Go(func() { s.runPictures(background) })
 	loops.Go(func() { s.runReports(background) })
+	loops.Go(func() { s.runHSM(background) })
 	control, err := s.serveControl(ctx)
 	if err != nil {
 		return nil, err
@@ -191,6 +187,9 @@ func (s *Standby) Close() error {
 	}
 	if s.keys != nil {
 		s.keys.Seal()
+	}
+	if s.sealer != nil {
+		errs = append(errs, s.sealer.Close())
 	}
 	if s.lock != nil {
 		errs = append(errs, s.lock.Close())

@@ -64,7 +64,7 @@ func (s *Standby) catchUp(ctx context.Context, final bool) error {
 		local = s.wipeErased(ctx)
 	}
 	if err = cmp.Or(err, local, s.notePosition()); ctx.Err() == nil {
-		s.noteRound(err == nil, heartbeat, cmp.Or(s.checkSecret(), err, warning))
+		s.noteRound(err == nil, heartbeat, cmp.Or(s.checkSecret(), err, warning, s.hsmProblem()))
 	}
 	return err
 }
@@ -320,7 +320,7 @@ func (s *Standby) wipeErased(ctx context.Context) error {
 	if err := s.state.View(func(v *state.View) error { until = v.LastRotatedErasure(); return nil }); err != nil {
 		return err
 	}
-	if until <= s.file.WipedUntil || s.file.Staged != nil || s.file.Untrusted {
+	if until <= s.file.WipedUntil || s.file.Staged != nil || s.file.Untrusted || s.keys.HasOldHSMKey(s.HSM.Token) {
 		return nil
 	}
 	if err := s.state.WipeFreePages(ctx.Err); err != nil {

@@ -45,18 +45,19 @@ func InitStandby(ctx context.Context, r RestoreOptions, name string, now time.Ti
 	if _, interrupted := os.Stat(filepath.Join(r.Data, datadir.RestoreMarker)); interrupted != nil && datadir.IsStandby(r.Data) {
 		return r.updateStandby(ctx, name, now)
 	}
-	err = r.fillNewDir(ctx, func(o *openedBackup) (err error) {
-		out, err = r.createStandby(ctx, o, name, now)
+	err = r.fillNewDir(ctx, func(o *openedBackup, slot keys.Method) (err error) {
+		out, err = r.createStandby(ctx, o, slot, name, now)
 		return err
 	})
 	return out, err
 }
 
-func (r *RestoreOptions) createStandby(ctx context.Context, o *openedBackup, name string, now time.Time) (_ *StandbyInitResult, err error) {
+func (r *RestoreOptions) createStandby(ctx context.Context, o *openedBackup, slot keys.Method, name string,
+	now time.Time) (_ *StandbyInitResult, err error) {
 	if err := o.checkWritableForStandby(ctx); err != nil {
 		return nil, err
 	}
-	s, err := o.rebuildState(ctx, r.Data, r.SealFile)
+	s, err := o.rebuildState(ctx, r.Data, slot)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func (r *RestoreOptions) createStandby(ctx context.Context, o *openedBackup, nam
 }
 
 func (r *RestoreOptions) updateStandby(ctx context.Context, name string, now time.Time) (_ *StandbyInitResult, err error) {
-	s := &Standby{StandbyConfig: StandbyConfig{Data: r.Data}}
+	s := &Standby{StandbyConfig: StandbyConfig{Data: r.Data, HSM: r.HSM.Config}}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if err := s.openDir(ctx); errors.Is(err, disk.ErrLocked) {
 		return nil, fmt.Errorf("the standby in %s is running: stop it before you change its backup or secret", r.Data)

@@ -44,6 +44,7 @@ const (
 	StandbyLate        Kind = "standby_late"
 	FenceInvalid       Kind = "fence_invalid"
 	TierFailing        Kind = "tier_failing"
+	HSMFailing         Kind = "hsm_failing"
 
 	CanaryRolledBack     Kind = "canary_rolled_back"
 	RecomputationStalled Kind = "recomputation_stalled"
@@ -68,7 +69,7 @@ func AnomalyKinds() []Kind {
 // Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
 	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
-		ZoneMajority, SlowLink,
+		ZoneMajority, SlowLink, HSMFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
 		TierFailing,
@@ -132,6 +133,9 @@ func (k Kind) Description() string {
 	case ListOutdated:
 		return "The content of a screening list is older than is usual for its publisher, so the imported files may be an old copy. People listed " +
 			"since then are not found. Customers are decided as before."
+	case HSMFailing:
+		return "The node cannot use its HSM. An unsealed node keeps serving, but it may stay sealed after a restart, and erasures do not " +
+			"become final on it."
 	case ErasureLate:
 		return "An erasure is not finished a day after it was asked for. Nobody can read the person's data in the cluster, but old copies may " +
 			"still be opened, or a node still has some of it on its disk."
@@ -235,6 +239,8 @@ func (k Kind) Advice() string {
 		return "Import the publisher's latest files every day, also if nothing has changed: 'gatehouse lists import'. 'gatehouse lists status' shows each list."
 	case ListOutdated:
 		return "Check that the download still fetches the publisher's latest files, then import and activate them. 'gatehouse lists status' shows each list."
+	case HSMFailing:
+		return "Do what the alarm's detail says; 'gatehouse seal status' shows it too. The node continues by itself once the HSM works."
 	case ErasureLate:
 		return "Bring back the nodes that are named here, or unseal them: they do what is left by themselves. Remove one that will not come back " +
 			"('gatehouse cluster remove NODE') and wipe its disk."

@@ -462,6 +462,9 @@ func (v *voter) restOfVersion4() {
 	v.done("", "", commands.Type_NOTE_LOGINS, &commands.NoteLogins{})
 	v.done("", "", commands.Type_SETTLE_NOTICES, &commands.SettleNotices{})
 	v.done("", "", commands.Type_NOTE_WIPED, &commands.NoteWiped{Node: v.id})
+	v.done(state.Malformed, "", commands.Type_RESERVE_LOGIN, &commands.ReserveLogin{})
+	v.done(state.Malformed, "", commands.Type_SETTLE_LOGIN, &commands.SettleLogin{})
+	v.done("", "", commands.Type_RESET_LOGINS, &commands.ResetLogins{})
 	// Nothing is pending for these, so all nodes refuse them.
 	v.done(state.NoChange, v.tenant, commands.Type_SETTLE_POLICY, &commands.SettlePolicy{Kind: "rules", Change: 1})
 	v.done(state.NoSubject, v.tenant, commands.Type_JUDGE_HIT, &commands.JudgeHit{})

@@ -177,6 +177,8 @@ const (
 
 	SealSeal         Action = "seal.seal"
 	SealSlotAdd      Action = "seal.slot.add"
+	SealHSMLogin     Action = "seal.hsm.login"
+	SealHSMReset     Action = "seal.hsm.reset"
 	SealSlotRemove   Action = "seal.slot.remove"
 	SealUnseal       Action = "seal.unseal"
 	SealUnsealFailed Action = "seal.unseal.failed"
@@ -395,6 +397,8 @@ var actionDescriptions = []actionDescription{
 	{action: ScreeningJudge, text: "a person decided whether somebody is who a screening list names", since: 4},
 	{action: ScreeningPerform, text: "a person was compared with screening lists"},
 	{action: ScreeningRepeat, text: "known people were compared with a new screening list"},
+	{action: SealHSMLogin, text: "a node began or ended a login to its HSM", since: 5},
+	{action: SealHSMReset, text: "the count of failed HSM logins was reset", since: 5},
 	{action: SealSeal, text: "a node was sealed"},
 	{action: SealSlotAdd, text: "a way to unseal was added"},
 	{action: SealSlotRemove, text: "a way to unseal was removed"},

@@ -89,6 +89,9 @@ const (
 	Type_RENEW_SHARDS            Type = 61  // their people get other keys, so that earlier ones can end
 	Type_REWRAP_SUBJECTS         Type = 62  // some of them have
 	Type_END_RENEWAL             Type = 63  // the earlier keys are destroyed
+	Type_RESERVE_LOGIN           Type = 200 // a node is about to send a PIN to an HSM
+	Type_SETTLE_LOGIN            Type = 201 // what the HSM said
+	Type_RESET_LOGINS            Type = 202 // an administrator allows logins again
 	Type_NOTE_WIPED              Type = 64  // a node has nothing left of them
 	Type_ROTATE_KEYS             Type = 65  // all that there are now are to be replaced
 	Type_RESEAL                  Type = 66  // rows are sealed under other keys
@@ -203,6 +206,9 @@ var (
 		61:  "RENEW_SHARDS",
 		62:  "REWRAP_SUBJECTS",
 		63:  "END_RENEWAL",
+		200: "RESERVE_LOGIN",
+		201: "SETTLE_LOGIN",
+		202: "RESET_LOGINS",
 		64:  "NOTE_WIPED",
 		65:  "ROTATE_KEYS",
 		66:  "RESEAL",
@@ -314,6 +320,9 @@ var (
 		"RENEW_SHARDS":            61,
 		"REWRAP_SUBJECTS":         62,
 		"END_RENEWAL":             63,
+		"RESERVE_LOGIN":           200,
+		"SETTLE_LOGIN":            201,
+		"RESET_LOGINS":            202,
 		"NOTE_WIPED":              64,
 		"ROTATE_KEYS":             65,
 		"RESEAL":                  66,
@@ -7689,6 +7698,300 @@ func (x *EndRenewal) GetRenewal() uint64 {
 	return 0
 }
 
+type ReserveLogin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	CountLow      bool                   `protobuf:"varint,3,opt,name=count_low,json=countLow,proto3" json:"count_low,omitempty"`               // the token reports a wrong PIN since its last successful login
+	PinWrittenNs  int64                  `protobuf:"varint,4,opt,name=pin_written_ns,json=pinWrittenNs,proto3" json:"pin_written_ns,omitempty"` // when the node's PIN file last changed
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReserveLogin) Reset() {
+	*x = ReserveLogin{}
+	mi := &file_command_proto_msgTypes[109]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReserveLogin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReserveLogin) ProtoMessage() {}
+
+func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[109]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
+func (*ReserveLogin) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{109}
+}
+
+func (x *ReserveLogin) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *ReserveLogin) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ReserveLogin) GetCountLow() bool {
+	if x != nil {
+		return x.CountLow
+	}
+	return false
+}
+
+func (x *ReserveLogin) GetPinWrittenNs() int64 {
+	if x != nil {
+		return x.PinWrittenNs
+	}
+	return 0
+}
+
+// Neither accepted nor rejected: the reservation is given back.
+type SettleLogin struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Accepted      bool                   `protobuf:"varint,3,opt,name=accepted,proto3" json:"accepted,omitempty"`
+	Rejected      bool                   `protobuf:"varint,4,opt,name=rejected,proto3" json:"rejected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SettleLogin) Reset() {
+	*x = SettleLogin{}
+	mi := &file_command_proto_msgTypes[110]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SettleLogin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SettleLogin) ProtoMessage() {}
+
+func (x *SettleLogin) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[110]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
+func (*SettleLogin) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{110}
+}
+
+func (x *SettleLogin) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *SettleLogin) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *SettleLogin) GetAccepted() bool {
+	if x != nil {
+		return x.Accepted
+	}
+	return false
+}
+
+func (x *SettleLogin) GetRejected() bool {
+	if x != nil {
+		return x.Rejected
+	}
+	return false
+}
+
+type ResetLogins struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ResetLogins) Reset() {
+	*x = ResetLogins{}
+	mi := &file_command_proto_msgTypes[111]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ResetLogins) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ResetLogins) ProtoMessage() {}
+
+func (x *ResetLogins) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[111]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
+func (*ResetLogins) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{111}
+}
+
+// HSMLogins lists the tokens with failed or unresolved logins.
+type HSMLogins struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tokens        []*TokenLogins         `protobuf:"bytes,1,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HSMLogins) Reset() {
+	*x = HSMLogins{}
+	mi := &file_command_proto_msgTypes[112]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HSMLogins) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HSMLogins) ProtoMessage() {}
+
+func (x *HSMLogins) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[112]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
+func (*HSMLogins) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{112}
+}
+
+func (x *HSMLogins) GetTokens() []*TokenLogins {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+type TokenLogins struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Token         string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	Rejected      uint32                 `protobuf:"varint,2,opt,name=rejected,proto3" json:"rejected,omitempty"`                         // since the last success
+	Pending       []string               `protobuf:"bytes,3,rep,name=pending,proto3" json:"pending,omitempty"`                            // nodes whose login is unresolved
+	LastNs        int64                  `protobuf:"varint,4,opt,name=last_ns,json=lastNs,proto3" json:"last_ns,omitempty"`               // of the latest reservation or rejection
+	PinAfterNs    int64                  `protobuf:"varint,5,opt,name=pin_after_ns,json=pinAfterNs,proto3" json:"pin_after_ns,omitempty"` // only a PIN file that was written later may be tried
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TokenLogins) Reset() {
+	*x = TokenLogins{}
+	mi := &file_command_proto_msgTypes[113]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TokenLogins) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TokenLogins) ProtoMessage() {}
+
+func (x *TokenLogins) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[113]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
+func (*TokenLogins) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{113}
+}
+
+func (x *TokenLogins) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *TokenLogins) GetRejected() uint32 {
+	if x != nil {
+		return x.Rejected
+	}
+	return 0
+}
+
+func (x *TokenLogins) GetPending() []string {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
+func (x *TokenLogins) GetLastNs() int64 {
+	if x != nil {
+		return x.LastNs
+	}
+	return 0
+}
+
+func (x *TokenLogins) GetPinAfterNs() int64 {
+	if x != nil {
+		return x.PinAfterNs
+	}
+	return 0
+}
+
 type NoteWiped struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -7699,7 +8002,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7711,7 +8014,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7724,7 +8027,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -7749,7 +8052,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7761,7 +8064,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7774,7 +8077,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 type Reseal struct {
@@ -7786,7 +8089,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7798,7 +8101,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7811,7 +8114,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -7834,7 +8137,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7846,7 +8149,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7859,7 +8162,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *Resealed) GetTable() string {
@@ -7908,7 +8211,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7920,7 +8223,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7933,7 +8236,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -8024,7 +8327,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8036,7 +8339,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8049,7 +8352,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Tenant) GetId() string {
@@ -8194,7 +8497,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8206,7 +8509,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8219,7 +8522,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Client) GetId() string {
@@ -8331,7 +8634,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8343,7 +8646,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8356,7 +8659,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Issuer) GetId() string {
@@ -8397,7 +8700,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8409,7 +8712,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8422,7 +8725,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Subject) GetId() string {
@@ -8549,7 +8852,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8561,7 +8864,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8574,7 +8877,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -8645,7 +8948,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8657,7 +8960,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8670,7 +8973,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Shards) GetTenant() string {
@@ -8705,7 +9008,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8717,7 +9020,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8730,7 +9033,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Wiped) GetNode() string {
@@ -8758,7 +9061,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8770,7 +9073,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8783,7 +9086,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -8826,7 +9129,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8838,7 +9141,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8851,7 +9154,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Ticket) GetLink() string {
@@ -8928,7 +9231,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8940,7 +9243,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8953,7 +9256,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -8988,7 +9291,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9000,7 +9303,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9013,7 +9316,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -9050,7 +9353,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9062,7 +9365,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9075,7 +9378,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -9122,7 +9425,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9134,7 +9437,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9147,7 +9450,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -9208,7 +9511,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9220,7 +9523,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9233,7 +9536,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Session) GetId() string {
@@ -9558,7 +9861,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9570,7 +9873,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9583,7 +9886,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Evidence) GetId() string {
@@ -9689,7 +9992,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9701,7 +10004,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9714,7 +10017,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *Result) GetSession() string {
@@ -9761,7 +10064,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9773,7 +10076,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9786,7 +10089,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Template) GetSession() string {
@@ -9858,7 +10161,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9870,7 +10173,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9883,7 +10186,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -9924,7 +10227,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9936,7 +10239,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9949,7 +10252,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -9987,7 +10290,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9999,7 +10302,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10012,7 +10315,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -10091,7 +10394,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10103,7 +10406,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10116,7 +10419,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -10160,7 +10463,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10172,7 +10475,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10185,7 +10488,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -10234,7 +10537,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10246,7 +10549,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10259,7 +10562,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Embedding) GetModel() string {
@@ -10292,7 +10595,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10304,7 +10607,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10317,7 +10620,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *ModelPack) GetName() string {
@@ -10380,7 +10683,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10392,7 +10695,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10405,7 +10708,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -10440,7 +10743,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10452,7 +10755,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10465,7 +10768,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -10539,7 +10842,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10551,7 +10854,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10564,7 +10867,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -10622,7 +10925,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10634,7 +10937,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10647,7 +10950,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -10698,7 +11001,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10710,7 +11013,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10723,7 +11026,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -10817,7 +11120,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10829,7 +11132,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10842,7 +11145,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -10890,7 +11193,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10902,7 +11205,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10915,7 +11218,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *TrialCount) GetName() string {
@@ -10947,7 +11250,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10959,7 +11262,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10972,7 +11275,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Trial) GetPair() string {
@@ -11032,7 +11335,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11044,7 +11347,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11057,7 +11360,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *Enrolment) GetList() string {
@@ -11118,7 +11421,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11130,7 +11433,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11143,7 +11446,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *Blocked) GetId() string {
@@ -11209,7 +11512,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11221,7 +11524,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11234,7 +11537,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -11296,7 +11599,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11308,7 +11611,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11321,7 +11624,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -11378,7 +11681,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11390,7 +11693,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11403,7 +11706,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -11442,7 +11745,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11454,7 +11757,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11467,7 +11770,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -11517,7 +11820,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11529,7 +11832,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11542,7 +11845,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -11573,7 +11876,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11585,7 +11888,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11598,7 +11901,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Invitation) GetId() string {
@@ -11658,7 +11961,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11670,7 +11973,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11683,7 +11986,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Member) GetId() string {
@@ -11790,7 +12093,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11802,7 +12105,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11815,7 +12118,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Location) GetNode() string {
@@ -11867,7 +12170,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11879,7 +12182,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11892,7 +12195,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Webhook) GetId() string {
@@ -11981,7 +12284,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11993,7 +12296,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12006,7 +12309,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -12026,7 +12329,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12038,7 +12341,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12051,7 +12354,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -12094,7 +12397,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12106,7 +12409,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12119,7 +12422,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Notice) GetId() string {
@@ -12249,7 +12552,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12261,7 +12564,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12274,7 +12577,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -12333,7 +12636,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12345,7 +12648,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12358,7 +12661,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -12417,7 +12720,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12429,7 +12732,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12442,7 +12745,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Case) GetTenant() string {
@@ -12594,7 +12897,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12606,7 +12909,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12619,7 +12922,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Step) GetAction() string {
@@ -12724,7 +13027,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12736,7 +13039,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12749,7 +13052,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -12789,7 +13092,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12801,7 +13104,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12814,7 +13117,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *User) GetId() string {
@@ -12929,7 +13232,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12941,7 +13244,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12954,7 +13257,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Login) GetAuthn() string {
@@ -13013,7 +13316,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13025,7 +13328,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13038,7 +13341,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Provider) GetTenant() string {
@@ -13134,7 +13437,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13146,7 +13449,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13159,7 +13462,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -13178,7 +13481,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13190,7 +13493,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13203,7 +13506,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -13231,7 +13534,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13243,7 +13546,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13256,7 +13559,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -13333,7 +13636,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13345,7 +13648,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13358,7 +13661,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *Group) GetName() string {
@@ -13388,7 +13691,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13400,7 +13703,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13413,7 +13716,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -13458,7 +13761,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13470,7 +13773,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13483,7 +13786,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -13535,7 +13838,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13547,7 +13850,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13560,7 +13863,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -13609,7 +13912,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13621,7 +13924,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13634,7 +13937,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -13662,7 +13965,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13674,7 +13977,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13687,7 +13990,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -13716,7 +14019,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13728,7 +14031,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13741,7 +14044,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -13778,7 +14081,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13790,7 +14093,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13803,7 +14106,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -13850,7 +14153,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13862,7 +14165,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13875,7 +14178,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Standby) GetId() string {
@@ -13936,7 +14239,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13948,7 +14251,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13961,7 +14264,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -13982,7 +14285,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13994,7 +14297,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14007,7 +14310,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -14042,7 +14345,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14054,7 +14357,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14067,7 +14370,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -14101,7 +14404,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14113,7 +14416,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14126,7 +14429,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -14155,7 +14458,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14167,7 +14470,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14180,7 +14483,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -14220,7 +14523,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14232,7 +14535,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14245,7 +14548,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Backup) GetTarget() string {
@@ -14309,7 +14612,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14321,7 +14624,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14334,7 +14637,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -14360,7 +14663,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14372,7 +14675,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14385,7 +14688,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -14407,7 +14710,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14419,7 +14722,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14432,7 +14735,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -14469,7 +14772,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14481,7 +14784,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14494,7 +14797,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -14534,7 +14837,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14546,7 +14849,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14559,7 +14862,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -14620,7 +14923,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14632,7 +14935,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14645,7 +14948,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -14664,7 +14967,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14676,7 +14979,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14689,7 +14992,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -14715,7 +15018,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14727,7 +15030,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14740,7 +15043,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Hold) GetTenant() string {
@@ -14803,7 +15106,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14815,7 +15118,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14828,7 +15131,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -14875,7 +15178,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14887,7 +15190,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14900,7 +15203,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Policy) GetTenant() string {
@@ -15007,7 +15310,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15019,7 +15322,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15032,7 +15335,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Connector) GetName() string {
@@ -15074,7 +15377,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15086,7 +15389,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15099,7 +15402,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -15128,7 +15431,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15140,7 +15443,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15153,7 +15456,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -15195,7 +15498,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15207,7 +15510,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15220,7 +15523,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -15301,7 +15604,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15313,7 +15616,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15326,7 +15629,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -15385,7 +15688,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15397,7 +15700,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15410,7 +15713,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -15462,7 +15765,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15474,7 +15777,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15487,7 +15790,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Quota) GetTenant() string {
@@ -15538,7 +15841,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15550,7 +15853,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15563,7 +15866,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -15614,7 +15917,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15626,7 +15929,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15639,7 +15942,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *List) GetTenant() string {
@@ -15730,7 +16033,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15742,7 +16045,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15755,7 +16058,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -15783,7 +16086,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15795,7 +16098,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15808,7 +16111,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -15842,7 +16145,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15854,7 +16157,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15867,7 +16170,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -15944,7 +16247,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15956,7 +16259,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15969,7 +16272,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Raised) GetSession() string {
@@ -16045,7 +16348,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16057,7 +16360,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16070,7 +16373,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -16112,7 +16415,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16124,7 +16427,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16137,7 +16440,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *ListVersion) GetId() string {
@@ -16313,7 +16616,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16325,7 +16628,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16338,7 +16641,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ListFile) GetName() string {
@@ -16388,7 +16691,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16400,7 +16703,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16413,7 +16716,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -17123,7 +17426,27 @@ const file_command_proto_rawDesc = "" +
 	"\x03key\x18\x02 \x01(\fR\x03key\"&\n" +
 	"\n" +
 	"EndRenewal\x12\x18\n" +
-	"\arenewal\x18\x01 \x01(\x04R\arenewal\"5\n" +
+	"\arenewal\x18\x01 \x01(\x04R\arenewal\"{\n" +
+	"\fReserveLogin\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1b\n" +
+	"\tcount_low\x18\x03 \x01(\bR\bcountLow\x12$\n" +
+	"\x0epin_written_ns\x18\x04 \x01(\x03R\fpinWrittenNs\"o\n" +
+	"\vSettleLogin\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
+	"\baccepted\x18\x03 \x01(\bR\baccepted\x12\x1a\n" +
+	"\brejected\x18\x04 \x01(\bR\brejected\"\r\n" +
+	"\vResetLogins\"C\n" +
+	"\tHSMLogins\x126\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x1e.gatehouse.command.TokenLoginsR\x06tokens\"\x94\x01\n" +
+	"\vTokenLogins\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12\x1a\n" +
+	"\brejected\x18\x02 \x01(\rR\brejected\x12\x18\n" +
+	"\apending\x18\x03 \x03(\tR\apending\x12\x17\n" +
+	"\alast_ns\x18\x04 \x01(\x03R\x06lastNs\x12 \n" +
+	"\fpin_after_ns\x18\x05 \x01(\x03R\n" +
+	"pinAfterNs\"5\n" +
 	"\tNoteWiped\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05until\x18\x02 \x01(\x04R\x05until\"\f\n" +
@@ -17930,7 +18253,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xc8!\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xce\"\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -18004,7 +18327,10 @@ const file_command_proto_rawDesc = "" +
 	"\fRENEW_SHARDS\x10=\x1a\x17\x88\xb5\x18\x04\x92\xb5\x18\vRenewShards\x98\xb5\x18\x01\x12/\n" +
 	"\x0fREWRAP_SUBJECTS\x10>\x1a\x1a\x88\xb5\x18\x04\x92\xb5\x18\x0eRewrapSubjects\x98\xb5\x18\x01\x12'\n" +
 	"\vEND_RENEWAL\x10?\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
-	"EndRenewal\x98\xb5\x18\x01\x12%\n" +
+	"EndRenewal\x98\xb5\x18\x01\x12,\n" +
+	"\rRESERVE_LOGIN\x10\xc8\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\fReserveLogin\x98\xb5\x18\x01\x12*\n" +
+	"\fSETTLE_LOGIN\x10\xc9\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\vSettleLogin\x98\xb5\x18\x01\x12*\n" +
+	"\fRESET_LOGINS\x10\xca\x01\x1a\x17\x88\xb5\x18\x05\x92\xb5\x18\vResetLogins\x98\xb5\x18\x01\x12%\n" +
 	"\n" +
 	"NOTE_WIPED\x10@\x1a\x15\x88\xb5\x18\x04\x92\xb5\x18\tNoteWiped\x98\xb5\x18\x01\x12'\n" +
 	"\vROTATE_KEYS\x10A\x1a\x16\x88\xb5\x18\x04\x92\xb5\x18\n" +
@@ -18085,7 +18411,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 218)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 223)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -18197,176 +18523,181 @@ var file_command_proto_goTypes = []any{
 	(*RewrapSubjects)(nil),                // 107: gatehouse.command.RewrapSubjects
 	(*Rewrapped)(nil),                     // 108: gatehouse.command.Rewrapped
 	(*EndRenewal)(nil),                    // 109: gatehouse.command.EndRenewal
-	(*NoteWiped)(nil),                     // 110: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 111: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 112: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 113: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 114: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 115: gatehouse.command.Tenant
-	(*Client)(nil),                        // 116: gatehouse.command.Client
-	(*Issuer)(nil),                        // 117: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 118: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 119: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 120: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 121: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 122: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 123: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 124: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 125: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 126: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 127: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 128: gatehouse.command.Session
-	(*Evidence)(nil),                      // 129: gatehouse.command.Evidence
-	(*Result)(nil),                        // 130: gatehouse.command.Result
-	(*Template)(nil),                      // 131: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 132: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 133: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 134: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 135: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 136: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 137: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 138: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 139: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 140: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 141: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 142: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 143: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 144: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 145: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 146: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 147: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 148: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 149: gatehouse.command.Replay
-	(*Head)(nil),                          // 150: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 151: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 152: gatehouse.command.Authority
-	(*Ring)(nil),                          // 153: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 154: gatehouse.command.Invitation
-	(*Member)(nil),                        // 155: gatehouse.command.Member
-	(*Location)(nil),                      // 156: gatehouse.command.Location
-	(*Webhook)(nil),                       // 157: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 158: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 159: gatehouse.command.Secret
-	(*Notice)(nil),                        // 160: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 161: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 162: gatehouse.command.Triage
-	(*Case)(nil),                          // 163: gatehouse.command.Case
-	(*Step)(nil),                          // 164: gatehouse.command.Step
-	(*Desk)(nil),                          // 165: gatehouse.command.Desk
-	(*User)(nil),                          // 166: gatehouse.command.User
-	(*Login)(nil),                         // 167: gatehouse.command.Login
-	(*Provider)(nil),                      // 168: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 169: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 170: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 171: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 172: gatehouse.command.Group
-	(*SetTier)(nil),                       // 173: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 174: gatehouse.command.Tier
-	(*TierTarget)(nil),                    // 175: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 176: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 177: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 178: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 179: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 180: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 181: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 182: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 183: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 184: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 185: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 186: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 187: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 188: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 189: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 190: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 191: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 192: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 193: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 194: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 195: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 196: gatehouse.command.Policy
-	(*Connector)(nil),                     // 197: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 198: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 199: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 200: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 201: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 202: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 203: gatehouse.command.Quota
-	(*Usage)(nil),                         // 204: gatehouse.command.Usage
-	(*List)(nil),                          // 205: gatehouse.command.List
-	(*ListContent)(nil),                   // 206: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 207: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 208: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 209: gatehouse.command.Raised
-	(*Identity)(nil),                      // 210: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 211: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 212: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 213: gatehouse.command.Judgement
-	nil,                                   // 214: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 215: gatehouse.command.Event.FactsEntry
-	nil,                                   // 216: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 217: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 218: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 219: google.protobuf.EnumValueOptions
+	(*ReserveLogin)(nil),                  // 110: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 111: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 112: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 113: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 114: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 115: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 116: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 117: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 118: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 119: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 120: gatehouse.command.Tenant
+	(*Client)(nil),                        // 121: gatehouse.command.Client
+	(*Issuer)(nil),                        // 122: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 123: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 124: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 125: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 126: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 127: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 128: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 129: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 130: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 131: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 132: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 133: gatehouse.command.Session
+	(*Evidence)(nil),                      // 134: gatehouse.command.Evidence
+	(*Result)(nil),                        // 135: gatehouse.command.Result
+	(*Template)(nil),                      // 136: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 137: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 138: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 139: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 140: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 141: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 142: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 143: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 144: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 145: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 146: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 147: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 148: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 149: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 150: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 151: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 152: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 153: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 154: gatehouse.command.Replay
+	(*Head)(nil),                          // 155: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 156: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 157: gatehouse.command.Authority
+	(*Ring)(nil),                          // 158: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 159: gatehouse.command.Invitation
+	(*Member)(nil),                        // 160: gatehouse.command.Member
+	(*Location)(nil),                      // 161: gatehouse.command.Location
+	(*Webhook)(nil),                       // 162: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 163: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 164: gatehouse.command.Secret
+	(*Notice)(nil),                        // 165: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 166: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 167: gatehouse.command.Triage
+	(*Case)(nil),                          // 168: gatehouse.command.Case
+	(*Step)(nil),                          // 169: gatehouse.command.Step
+	(*Desk)(nil),                          // 170: gatehouse.command.Desk
+	(*User)(nil),                          // 171: gatehouse.command.User
+	(*Login)(nil),                         // 172: gatehouse.command.Login
+	(*Provider)(nil),                      // 173: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 174: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 175: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 176: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 177: gatehouse.command.Group
+	(*SetTier)(nil),                       // 178: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 179: gatehouse.command.Tier
+	(*TierTarget)(nil),                    // 180: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 181: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 182: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 183: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 184: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 185: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 186: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 187: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 188: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 189: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 190: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 191: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 192: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 193: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 194: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 195: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 196: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 197: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 198: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 199: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 200: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 201: gatehouse.command.Policy
+	(*Connector)(nil),                     // 202: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 203: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 204: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 205: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 206: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 207: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 208: gatehouse.command.Quota
+	(*Usage)(nil),                         // 209: gatehouse.command.Usage
+	(*List)(nil),                          // 210: gatehouse.command.List
+	(*ListContent)(nil),                   // 211: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 212: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 213: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 214: gatehouse.command.Raised
+	(*Identity)(nil),                      // 215: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 216: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 217: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 218: gatehouse.command.Judgement
+	nil,                                   // 219: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 220: gatehouse.command.Event.FactsEntry
+	nil,                                   // 221: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 222: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 223: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 224: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	214, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	215, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	138, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	115, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	116, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	115, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	116, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	219, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	220, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	143, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	120, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	121, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	120, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	121, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
 	10,  // 11: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	115, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	120, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	2,   // 13: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
 	15,  // 14: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	116, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	128, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	118, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	129, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	121, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	133, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	123, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	134, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	129, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	216, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	130, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	131, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	162, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	134, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	221, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	135, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	136, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	167, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	32,  // 25: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	93,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	95,  // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	217, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	222, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	156, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	161, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	95,  // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	162, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	167, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	93,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	218, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	223, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	148, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	118, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	131, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	151, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	152, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	153, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	123, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	136, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	156, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	157, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	56,  // 43: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	153, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	154, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	155, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	156, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	157, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	158, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	159, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	160, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	161, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	162, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	68,  // 49: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	166, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	167, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	171, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	172, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	168, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	196, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	203, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	173, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	201, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	208, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	118, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	123, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	2,   // 59: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
 	88,  // 60: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
@@ -18375,123 +18706,124 @@ var file_command_proto_depIdxs = []int32{
 	2,   // 63: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
 	2,   // 64: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 65: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	211, // 66: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	118, // 67: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	207, // 68: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	216, // 66: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	123, // 67: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	212, // 68: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 69: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	93,  // 70: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	213, // 71: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	209, // 72: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	209, // 73: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	162, // 74: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	218, // 71: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	214, // 72: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	214, // 73: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	167, // 74: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	99,  // 75: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	100, // 76: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	99,  // 77: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	209, // 78: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	214, // 78: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	32,  // 79: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	162, // 80: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	167, // 80: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	104, // 81: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	32,  // 82: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	162, // 83: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	118, // 84: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	209, // 85: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	119, // 86: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	167, // 83: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	123, // 84: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	214, // 85: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	124, // 86: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	108, // 87: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	113, // 88: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	149, // 89: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 90: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	198, // 91: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	88,  // 92: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	86,  // 93: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	87,  // 94: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	171, // 95: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	117, // 96: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	81,  // 97: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	81,  // 98: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	20,  // 99: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	117, // 100: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	117, // 101: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	120, // 102: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	121, // 103: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	122, // 104: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	122, // 105: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	129, // 106: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	123, // 107: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 108: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	137, // 109: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	133, // 110: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	137, // 111: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	136, // 112: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	136, // 113: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	138, // 114: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	138, // 115: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 116: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	138, // 117: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	138, // 118: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	141, // 119: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	142, // 120: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	145, // 121: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	145, // 122: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	145, // 123: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 124: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	156, // 125: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	159, // 126: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	157, // 127: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	162, // 128: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 129: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	164, // 130: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	129, // 131: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	164, // 132: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 133: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	156, // 134: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	117, // 135: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	172, // 136: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	171, // 137: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	116, // 138: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	172, // 139: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	175, // 140: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	175, // 141: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	180, // 142: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	186, // 143: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	187, // 144: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	189, // 145: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	189, // 146: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	189, // 147: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 148: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 149: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	194, // 150: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 151: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 152: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	158, // 153: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	197, // 154: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	159, // 155: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 156: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 157: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	202, // 158: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	201, // 159: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 160: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	211, // 161: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	211, // 162: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	211, // 163: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	208, // 164: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	207, // 165: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	202, // 166: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	206, // 167: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	162, // 168: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	212, // 169: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 170: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 171: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	207, // 172: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 173: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	202, // 174: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	219, // 175: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	219, // 176: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	219, // 177: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	178, // [178:178] is the sub-list for method output_type
-	178, // [178:178] is the sub-list for method input_type
-	178, // [178:178] is the sub-list for extension type_name
-	175, // [175:178] is the sub-list for extension extendee
-	0,   // [0:175] is the sub-list for field type_name
+	114, // 88: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	118, // 89: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	154, // 90: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 91: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	203, // 92: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	88,  // 93: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	86,  // 94: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	87,  // 95: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	176, // 96: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	122, // 97: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	81,  // 98: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	81,  // 99: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	20,  // 100: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	122, // 101: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	122, // 102: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	125, // 103: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	126, // 104: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	127, // 105: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	127, // 106: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	134, // 107: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	128, // 108: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 109: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	142, // 110: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	138, // 111: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	142, // 112: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	141, // 113: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	141, // 114: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	143, // 115: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	143, // 116: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 117: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	143, // 118: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	143, // 119: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	146, // 120: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	147, // 121: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	150, // 122: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	150, // 123: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	150, // 124: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 125: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	161, // 126: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	164, // 127: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	162, // 128: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	167, // 129: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 130: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	169, // 131: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	134, // 132: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	169, // 133: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 134: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	161, // 135: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	122, // 136: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	177, // 137: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	176, // 138: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	121, // 139: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	177, // 140: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	180, // 141: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	180, // 142: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	185, // 143: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	191, // 144: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	192, // 145: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	194, // 146: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	194, // 147: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	194, // 148: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 149: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 150: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	199, // 151: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 152: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 153: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	163, // 154: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	202, // 155: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	164, // 156: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 157: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 158: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	207, // 159: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	206, // 160: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 161: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	216, // 162: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	216, // 163: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	216, // 164: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	213, // 165: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	212, // 166: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	207, // 167: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	211, // 168: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	167, // 169: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	217, // 170: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 171: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 172: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	212, // 173: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 174: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	207, // 175: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	224, // 176: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	224, // 177: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	224, // 178: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	179, // [179:179] is the sub-list for method output_type
+	179, // [179:179] is the sub-list for method input_type
+	179, // [179:179] is the sub-list for extension type_name
+	176, // [176:179] is the sub-list for extension extendee
+	0,   // [0:176] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -18506,7 +18838,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   218,
+			NumMessages:   223,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -24,6 +24,11 @@ var (
 	ErrShares   = errors.New("needs 2 ≤ threshold ≤ shares ≤ 255")
 	ErrLimit    = errors.New("is over its limit")
 
+	// Errors about HSM slots.
+	ErrManagedLabel = errors.New("labels that start with " + ManagedKeyPrefix + " are reserved: name another key, or none")
+	ErrOtherToken   = errors.New("which is not the configured one: correct --hsm-token, or remove the slot")
+	ErrHSMResult    = errors.New("does not decrypt what it has encrypted: check the HSM")
+
 	// Errors about the audit log's signing keys.
 	ErrOverlap      = errors.New("is still in use beside the active signing key: retire it first")
 	ErrActive       = errors.New("is the active signing key: rotate it first")

@@ -142,7 +142,7 @@ func (s *Store) refreshSlots(by *openedSlot) error {
 		var err error
 		switch {
 		case !sl.isStale():
-		case by != nil && by.slot == sl.ID && sl.Kind != File:
+		case by != nil && by.slot == sl.ID && sl.Kind != File && sl.Kind != HSM:
 			err = sl.wrapRoot(root, &by.secret, s.cluster)
 		case sl.Kind == File:
 			if f, ok := s.beginKeyFileRotation(&next, sl, root); ok {
@@ -171,7 +171,7 @@ func (s *storedSlot) isStale() bool { return s.RootVersion != 0 || s.Before != n
 // canRefresh reports whether a slot's secret is available to refreshSlots.
 func (f *sealFile) canRefresh(sl *storedSlot, by *openedSlot) bool {
 	if sl.Kind != File {
-		return by != nil && by.slot == sl.ID
+		return by != nil && by.slot == sl.ID && sl.Kind != HSM // see RefreshHSMSlots
 	}
 	var o openedSlot
 	defer o.wipe()

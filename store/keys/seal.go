@@ -18,6 +18,14 @@ type Status struct {
 	Slots        []Slot
 	Failures     int       // failed attempts since the last unseal
 	NextTry      time.Time // earlier attempts are rejected
+	Manual       bool      // an operator has sealed the store, so it must not be unsealed automatically
+	// RetiredHSMKeys are still to be destroyed.
+	RetiredHSMKeys []HSMKeyName
+}
+
+// Has reports whether there is a slot of a kind.
+func (st Status) Has(kind SlotKind) bool {
+	return slices.ContainsFunc(st.Slots, func(s Slot) bool { return s.Kind == kind })
 }
 
 // Sealed reports whether the store is sealed, so that no key can be used.
@@ -37,7 +45,9 @@ func (s *Store) Status() Status {
 	s.throttle.mu.Lock()
 	defer s.throttle.mu.Unlock()
 	st.Failures, st.NextTry = s.throttle.failures, s.throttle.next
-	for _, sl := range s.seal.Load().Slots {
+	f := s.seal.Load()
+	st.Manual, st.RetiredHSMKeys = f.Manual && st.Sealed, slices.Clone(f.RetiredHSMKeys)
+	for _, sl := range f.Slots {
 		shown := sl.info()
 		shown.Given = len(s.throttle.shares[sl.ID])
 		st.Slots = append(st.Slots, shown)
@@ -46,7 +56,11 @@ func (s *Store) Status() Status {
 }
 
 func (s *storedSlot) info() Slot {
-	return Slot{ID: s.ID, Kind: s.Kind, Created: s.Created, Path: s.Path, Threshold: s.Threshold, Shares: s.Shares}
+	info := Slot{ID: s.ID, Kind: s.Kind, Created: s.Created, Path: s.Path, Threshold: s.Threshold, Shares: s.Shares}
+	if s.HSM != nil {
+		info.HSMKey = s.HSM.HSMKeyName
+	}
+	return info
 }
 
 // Seal wipes every key from memory. It waits for calls in flight. Existing handles fail from then on, even
@@ -229,6 +243,7 @@ func (s *Store) addSlot(n storedSlot, secret *key) (Slot, error) {
 		}
 	}
 	next.Slots = append(slices.Clone(next.Slots), n)
+	next.unlist(n.info().HSMKey)
 	if err := next.write(s.dir); err != nil {
 		return Slot{}, err
 	}
@@ -237,7 +252,7 @@ func (s *Store) addSlot(n storedSlot, secret *key) (Slot, error) {
 }
 
 // RemoveSlot removes a slot and deletes its key file, if any. The slot's secret still opens any earlier copy
-// of seal.json.
+// of seal.json. A managed HSM key is destroyed by the next RefreshHSMSlots.
 func (s *Store) RemoveSlot(id string) error {
 	s.change.Lock()
 	defer s.change.Unlock()
@@ -255,6 +270,7 @@ func (s *Store) RemoveSlot(id string) error {
 		return fmt.Errorf("slot %s %w", id, ErrLastSlot)
 	}
 	next.Slots = slices.DeleteFunc(slices.Clone(next.Slots), func(s storedSlot) bool { return s.ID == id })
+	next.retire(old.info().HSMKey)
 	if err := next.write(s.dir); err != nil {
 		return err
 	}

@@ -69,7 +69,7 @@ func TestOpenRefuses(t *testing.T) {
 		"seal.json with a tail": {"seal.json", func(b []byte) []byte { return append(b, '1') }, keys.ErrFormat},
 		"seal.json large":       {"seal.json", func(b []byte) []byte { return append(b, make([]byte, 1<<20)...) }, keys.ErrLimit},
 		"seal.json of a newer format": {"seal.json", func(b []byte) []byte {
-			return bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 3`), 1)
+			return bytes.Replace(b, []byte(`"format": 1`), []byte(`"format": 4`), 1)
 		}, keys.ErrFormat},
 		"seal.json of another cluster": {"seal.json", func(b []byte) []byte {
 			return bytes.ReplaceAll(b, []byte(cluster), []byte("clu_else"))

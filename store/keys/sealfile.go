@@ -18,6 +18,7 @@ const (
 	sealName         = "seal.json"
 	sealFormat       = 1
 	staleSlotsFormat = 2 // some slots hold an earlier root key
+	hsmFormat        = 3 // the file has fields about an HSM
 	slotIDSize       = 8
 
 	// maxSlots allows a few methods for a few people. Paths are bounded by PATH_MAX (limits.h), and all of
@@ -34,6 +35,7 @@ const (
 	File       SlotKind = "file"
 	Passphrase SlotKind = "passphrase"
 	Shamir     SlotKind = "shamir"
+	HSM        SlotKind = "hsm"
 )
 
 // Slot describes one way to unseal the store.
@@ -44,6 +46,7 @@ type Slot struct {
 	Path              string // path of the key file
 	Threshold, Shares int    // parameters of a Shamir slot
 	Given             int    // shares entered so far
+	HSMKey            HSMKeyName
 }
 
 // sealFile is the content of seal.json. Nothing in it is secret by itself: each slot holds the root key
@@ -56,6 +59,10 @@ type sealFile struct {
 	// Check verifies that a root key belongs to this cluster. See rootCheck.
 	Check []byte       `json:"check"`
 	Slots []storedSlot `json:"slots"`
+	// RetiredHSMKeys are the managed HSM keys that no slot uses, until they are destroyed.
+	RetiredHSMKeys []HSMKeyName `json:"retired_hsm_keys,omitempty"`
+	// Manual is set while an operator keeps the store sealed. See SetManual.
+	Manual bool `json:"manual,omitempty"`
 }
 
 type storedSlot struct {
@@ -66,6 +73,7 @@ type storedSlot struct {
 	Argon2id  *argon2Params `json:"argon2id,omitempty"`
 	Threshold int           `json:"threshold,omitempty"`
 	Shares    int           `json:"shares,omitempty"`
+	HSM       *hsmSecret    `json:"hsm,omitempty"`
 	wrappedRoot
 	// Before is the wrapping that the key file opens until it has its new secret.
 	Before *wrappedRoot `json:"before,omitempty"`
@@ -100,8 +108,8 @@ func parseSealFile(data []byte) (*sealFile, error) {
 
 func (f *sealFile) validate() error {
 	switch {
-	case f.Format != sealFormat && f.Format != staleSlotsFormat:
-		return fmt.Errorf("format %d %w (expected format %d or %d)", f.Format, ErrFormat, sealFormat, staleSlotsFormat)
+	case f.Format < sealFormat || f.Format > hsmFormat:
+		return fmt.Errorf("format %d %w (expected format %d to %d)", f.Format, ErrFormat, sealFormat, hsmFormat)
 	case len(f.Check) != sha256.Size, f.RootVersion == 0:
 		return fmt.Errorf("%w: check or root_version is missing", ErrFormat)
 	case len(f.Slots) == 0 || len(f.Slots) > maxSlots:
@@ -118,6 +126,12 @@ func (f *sealFile) validate() error {
 		if f.find(s.ID) != s {
 			return fmt.Errorf("slot %d: %w: duplicate id", i+1, ErrFormat)
 		}
+		if s.HSM != nil && slices.Contains(f.RetiredHSMKeys, s.HSM.HSMKeyName) {
+			return fmt.Errorf("slot %d: %w: its HSM key is retired", i+1, ErrFormat)
+		}
+	}
+	if slices.ContainsFunc(f.RetiredHSMKeys, func(n HSMKeyName) bool { return !n.IsManaged() }) {
+		return fmt.Errorf("%w: a retired HSM key is not a managed key", ErrFormat)
 	}
 	return nil
 }
@@ -139,8 +153,10 @@ func (s *storedSlot) validate() error {
 		ok = s.Path == "" && s.Argon2id.isValid() && s.Threshold == 0 && s.Shares == 0
 	case Shamir:
 		ok = s.Path == "" && s.Argon2id == nil && isValidSplit(s.Threshold, s.Shares)
+	case HSM:
+		ok = s.Path == "" && s.Argon2id == nil && s.Threshold == 0 && s.Shares == 0 && s.HSM.isValid()
 	}
-	if !ok {
+	if !ok || s.Kind != HSM && s.HSM != nil {
 		return fmt.Errorf("%w: invalid fields for slot kind %.20q", ErrFormat, s.Kind)
 	}
 	return nil
@@ -167,6 +183,9 @@ func (f *sealFile) write(dir string) error {
 	f.Format = sealFormat
 	if slices.ContainsFunc(f.Slots, func(s storedSlot) bool { return s.isStale() }) {
 		f.Format = staleSlotsFormat
+	}
+	if len(f.slotsOfKind(HSM)) > 0 || len(f.RetiredHSMKeys) > 0 || f.Manual {
+		f.Format = hsmFormat
 	}
 	data, err := json.MarshalIndent(f, "", "  ")
 	if err != nil {

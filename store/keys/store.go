@@ -20,6 +20,8 @@ type Store struct {
 	dir, cluster string
 	random       func([]byte) error
 
+	hsmChange sync.Mutex // serialises changes of HSM slots, including their calls to the HSM; lock before change
+
 	attempt  sync.Mutex // serialises unseal attempts
 	throttle unsealThrottle
 

@@ -294,6 +294,12 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.rewrapSubjects(p)
 	case *command.EndRenewal:
 		return a.endShardRotation(p)
+	case *command.ReserveLogin:
+		return a.reserveLogin(p)
+	case *command.SettleLogin:
+		return a.settleLogin(p)
+	case *command.ResetLogins:
+		return a.resetLogins()
 	case *command.NoteWiped:
 		return a.recordWipe(p)
 	case *command.RotateKeys:

@@ -105,6 +105,9 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 	if err := c.checkRowOwners(); err != nil {
 		return err
 	}
+	if err := c.checkHSMLogins(); err != nil {
+		return err
+	}
 	// The system log holds the anchors, so it is checked first.
 	anchors := map[string][]anchorRecord{}
 	for epoch := range c.epochs() {

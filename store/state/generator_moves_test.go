@@ -47,6 +47,7 @@ func (g *generator) moves(n int) {
 		{2, g.presenceMove},
 		{3, g.kindMove},
 		{3, g.tierMove},
+		{1, g.hsmLoginMove},
 		{2, g.ticketMove},
 		{1, g.trustMove},
 		{1, g.trialMove}, {2, g.retentionMove}, {2, g.blocklistMove}, {2, g.policyMove}, {2, g.webhookMove}, {2, g.userMove}, {2, g.keyMove},

@@ -121,6 +121,8 @@ func (h *restoreMerger) reportMeta(k []byte) error {
 	case tierUsageRow, string(metaTierReport): // the leader's bookkeeping
 	case TierRow:
 		h.report.add(clusterKept, "", name, "The storage tier stays as it was last, and keeps the pictures that have moved there.")
+	case string(metaHSMLogins):
+		h.report.add(clusterKept, "", name, "The count of failed HSM logins is the newest one.")
 	case string(metaSetup):
 		h.report.add(clusterKept, "", name, "The setup code of that time no longer works.")
 	case string(metaRetiredBackups):

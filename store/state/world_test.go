@@ -61,6 +61,7 @@ var actions = map[command.Type]string{
 	command.Type_REMOVE_LIST: "list.reject", command.Type_JUDGE_HIT: "screening.judge", command.Type_REPEAT_SCREENING: "screening.repeat",
 	command.Type_RECORD_TRIAL:        "model.differ",
 	command.Type_CONTROL_RESCREENING: "screening.repeat", command.Type_ADVANCE_RESCREENING: "screening.repeat",
+	command.Type_RESERVE_LOGIN: "seal.hsm.login", command.Type_SETTLE_LOGIN: "seal.hsm.login", command.Type_RESET_LOGINS: "seal.hsm.reset",
 	command.Type_RENEW_SHARDS: "key.create", command.Type_END_RENEWAL: "key.destroy", command.Type_NOTE_WIPED: "key.destroy",
 	command.Type_ROTATE_KEYS: "key.rotate", command.Type_RESEAL: "key.rotate",
 	command.Type_IMPORT_PACK: "model.import", command.Type_CHANGE_MODELS: "model.propose", command.Type_RECOMPUTE_TEMPLATES: "template.recompute",

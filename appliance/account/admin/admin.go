@@ -28,6 +28,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm"
 	"gatehouse/store/state"
 )
 
@@ -43,7 +44,8 @@ type Config struct {
 	Cluster Cluster
 	State   *state.State
 	Keys    *keys.Store
-	Name    string // the node's display name; may be empty
+	HSM     *hsm.Client // nil if the node has none
+	Name    string      // the node's display name; may be empty
 	// Distributor creates a tenant's keys on all nodes.
 	Distributor interface {
 		NewTenant(ctx context.Context, tenant string) (wrapped []byte, err error)

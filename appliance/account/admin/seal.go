@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io/fs"
 	"strconv"
 	"time"
@@ -28,37 +27,25 @@ func (s *Service) Seal(ctx context.Context, c access.Caller) error {
 	if err := s.recordSystemEvent(ctx, c, audit.SealSeal, "node", s.Node, audit.OK, nil); err != nil {
 		return err
 	}
+	marked := s.Keys.SetManual(true) // the keys are wiped even if this fails
 	s.Closing()
 	s.Keys.Seal()
 	s.Closed()
-	return nil
+	return marked
 }
 
-// Secret is a credential for unsealing. Exactly one field must be set.
-type Secret struct {
-	File       bool
-	Passphrase []byte
-	Share      string
-}
-
-// Unseal submits a secret to unseal the node.
-func (s *Service) Unseal(ctx context.Context, c access.Caller, secret Secret) error {
+// Unseal tries to unseal the node with the slots of one kind.
+func (s *Service) Unseal(ctx context.Context, c access.Caller, m keys.Method) error {
 	s.seal.Lock()
 	defer s.seal.Unlock()
-	kind, err := "file", error(nil)
-	switch {
-	case secret.Share != "":
-		kind = "share"
-		_, _, err = s.Keys.UnsealShare(ctx, secret.Share)
-	case len(secret.Passphrase) > 0:
-		kind = "passphrase"
-		err = s.Keys.UnsealPassphrase(ctx, secret.Passphrase)
-	default:
-		if err = s.Keys.UnsealFile(); errors.Is(err, fs.ErrPermission) {
-			return problem.New(problem.WrongSecret, "the node's user may not read the key file").WithCause(err)
-		}
+	facts := map[string]string{"kind": string(m.Kind())}
+	if m.Kind() == keys.Shamir {
+		facts["kind"] = "share" // each event is about one share
 	}
-	facts := map[string]string{"kind": kind}
+	err := s.Keys.Unseal(ctx, m)
+	if m.Kind() == keys.File && errors.Is(err, fs.ErrPermission) {
+		return problem.New(problem.WrongSecret, "the node's user may not read the key file").WithCause(err)
+	}
 	if err != nil {
 		if p := s.sealProblem(err); p != nil {
 			if p.Kind == problem.WrongSecret {
@@ -70,21 +57,29 @@ func (s *Service) Unseal(ctx context.Context, c access.Caller, secret Secret) er
 		}
 		return err
 	}
-	// If the audit event cannot be written, seal the node again.
+	return s.finishUnseal(ctx, c, facts)
+}
+
+// finishUnseal records an unseal. If the audit event cannot be written, it seals the node again.
+func (s *Service) finishUnseal(ctx context.Context, c access.Caller, facts map[string]string) error {
 	if err := s.recordSystemEvent(ctx, c, audit.SealUnseal, "node", s.Node, audit.OK, facts); err != nil {
 		s.Keys.Seal()
 		s.Closed()
 		return err
 	}
-	if !s.Keys.Sealed() {
-		s.Opened()
+	if s.Keys.Sealed() { // more shares are needed
+		return nil
 	}
-	return nil
+	s.Opened()
+	return s.Keys.SetManual(false)
 }
 
 // sealProblem converts a key store error to a problem for the caller. It returns nil if the node itself is at
 // fault.
 func (s *Service) sealProblem(err error) *problem.Problem {
+	if p := hsmProblem(err); p != nil {
+		return p
+	}
 	node := cmp.Or(s.Name, "the node") // named because the caller may have meant another node
 	switch {
 	case errors.Is(err, keys.ErrTooSoon):
@@ -122,26 +117,17 @@ func (s *Service) sealProblem(err error) *problem.Problem {
 
 // AddSlot adds another way to unseal. Shares are returned only this once. It writes one audit event
 // beforehand, and another with the slot ID afterwards.
-func (s *Service) AddSlot(ctx context.Context, c access.Caller, kind keys.SlotKind, path string, passphrase []byte, threshold,
-	shares int) (slot keys.Slot, texts []string, err error) {
-	facts := map[string]string{"kind": string(kind), "step": "begun"}
-	if kind == keys.Shamir {
-		facts["threshold"], facts["shares"] = strconv.Itoa(threshold), strconv.Itoa(shares)
+func (s *Service) AddSlot(ctx context.Context, c access.Caller, m keys.Method) (keys.Slot, []string, error) {
+	facts := map[string]string{"kind": string(m.Kind()), "step": "begun"}
+	if split, ok := m.(keys.Shares); ok {
+		facts["threshold"], facts["shares"] = strconv.Itoa(split.Threshold), strconv.Itoa(split.Count)
 	}
 	if err := s.recordSystemEvent(ctx, c, audit.SealSlotAdd, "slot", "", audit.OK, facts); err != nil {
 		return keys.Slot{}, nil, err
 	}
-	switch kind {
-	case keys.File:
-		if slot, err = s.Keys.AddKeyFile(path); isPathError(err) {
-			err = problem.New(problem.BadValue, "the key file cannot be created there").WithField("path").WithCause(err)
-		}
-	case keys.Passphrase:
-		slot, err = s.Keys.AddPassphrase(passphrase)
-	case keys.Shamir:
-		slot, texts, err = s.Keys.AddShamir(threshold, shares)
-	default:
-		err = fmt.Errorf("unknown key slot kind %q", kind)
+	slot, texts, err := s.Keys.Add(ctx, m)
+	if m.Kind() == keys.File && isPathError(err) {
+		err = problem.New(problem.BadValue, "the key file cannot be created there").WithField("path").WithCause(err)
 	}
 	facts["step"] = "done"
 	return slot, texts, s.recordOutcome(ctx, c, err, audit.SealSlotAdd, slot.ID, facts)

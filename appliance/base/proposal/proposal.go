@@ -155,6 +155,8 @@ func Refusal(r state.Refusal) error {
 		return nil
 	case state.NoSession:
 		return problem.New(problem.NotFound, "the session does not exist")
+	case state.LoginsBlocked:
+		return problem.New(problem.ClusterState, "another login could lock the HSM token").WithAdvice("see 'gatehouse seal status'")
 	case state.NoSubject:
 		return problem.New(problem.NotFound, "the subject does not exist")
 	case state.NoBlocked:

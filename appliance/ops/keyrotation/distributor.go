@@ -76,6 +76,8 @@ type Config struct {
 	// CopyTargets returns the other members whose copy of a new key-ring counts, and how many of them must have it. If it is
 	// nil, any one of Members will do.
 	CopyTargets func() (nodes []string, copies int)
+	// HSMToken is the label of the node's token, in which old keys of its slots may await destruction.
+	HSMToken string
 	// Stop is called with a disk.ErrSync that no local caller would see. The process must then exit.
 	Stop func(error)
 	Log  *slog.Logger
@@ -394,7 +396,7 @@ func (c *Distributor) Handle(mux *http.ServeMux) {
 		if err == nil && r.Method != http.MethodHead {
 			file, err = c.Keys.RingFile()
 		}
-		if c.Keys.Sealed() {
+		if c.holdsEarlierRoot() {
 			w.Header().Set(sealedHeader, "true")
 		}
 		writeResponse(w, file, err)

@@ -9,8 +9,13 @@ import (
 )
 
 // sealedHeader marks the response of a sealed member. Such a member stores a new key-ring, but its seal file keeps
-// the earlier root key until it is unsealed.
+// the earlier root key until it is unsealed. A member that has yet to destroy an old HSM key sets it too.
 const sealedHeader = "Gatehouse-Sealed"
+
+// holdsEarlierRoot reports whether this node's slots may still lead to a replaced root key.
+func (c *Distributor) holdsEarlierRoot() bool {
+	return c.Keys.Sealed() || c.Keys.HasOldHSMKey(c.HSMToken)
+}
 
 // PendingNodes returns the members that may still hold replaced keys: those that are sealed or do not confirm that
 // they have the committed key-ring. A rotation does not wait for them, because a lost node must not keep a leaked
@@ -32,7 +37,7 @@ func (c *Distributor) PendingNodes(ctx context.Context) ([]string, error) {
 		})
 	}
 	asking.Wait()
-	if c.Keys.Sealed() || !c.HasCurrentRing() {
+	if c.holdsEarlierRoot() || !c.HasCurrentRing() {
 		pending = append(pending, c.Node)
 	}
 	return slices.DeleteFunc(pending, func(node string) bool { return node == "" }), nil

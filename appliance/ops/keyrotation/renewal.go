@@ -334,6 +334,9 @@ func (r *Rotator) wipeErasedData(ctx context.Context) error {
 	if gone, err := r.CompactLog(last.Ended, r.ReplicatedIndex(wait)); !gone || err != nil {
 		return err
 	}
+	if r.Keys.HasOldHSMKey(r.HSMToken) { // it would decrypt an old copy of this disk
+		return nil
+	}
 	e := &command.Event{Action: string(audit.KeyDestroy), ObjectType: "erasure_keys", Result: string(audit.OK), Facts: map[string]string{"node": r.Node}}
 	_, err = r.Propose(ctx, access.Caller{}, command.Type_NOTE_WIPED, &command.NoteWiped{Node: r.Node, Until: last.Until}, nil, e)
 	return err

@@ -53,6 +53,8 @@ type JoinRequest struct {
 	Release    string    `json:"release"`
 	Commands   uint32    `json:"commands"` // newest command version that the node supports
 	Clock      time.Time `json:"clock"`
+	// Needs is the command version that must be active for the node to start.
+	Needs uint32 `json:"needs,omitempty"`
 }
 
 // JoinResponse holds what a node needs to become a member.
@@ -246,6 +248,10 @@ func (s *Service) removeReplaced(ctx context.Context, replaced string, a *JoinRe
 	var active uint64
 	if err := s.view(func(v *state.View) error { active = v.Version(); return nil }); err != nil {
 		return err
+	}
+	if uint64(a.Needs) > active {
+		return problem.New(problem.ClusterState, "a node cannot join with an HSM slot during an upgrade").
+			WithAdvice("finalise the upgrade first, or join with a key file")
 	}
 	if uint64(a.Commands) < active {
 		return proposal.Refusal(state.VersionUnsupported)

@@ -26,6 +26,7 @@ import (
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
+	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/appliance/ops/tier"
@@ -40,6 +41,7 @@ type Config struct {
 	kyc.Services
 	Engine   *engine.Engine
 	Admin    *admin.Service
+	HSM      *hsmseal.Keeper
 	AuditLog *auditlog.Service
 	Backup   *archiver.Archiver
 	Tier     *tier.Service

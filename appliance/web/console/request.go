@@ -186,7 +186,7 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 				Link: "/console/sign-in", LinkText: "Sign in"})
 	}
 	if p.Kind == problem.Sealed && who.HasRole(access.PlatformAdmin) {
-		return v.renderStatus(p.Kind.Status(), "Sealed", &ui.SealedPage{Form: newForm()})
+		return v.renderStatus(p.Kind.Status(), "Sealed", v.sealedPage())
 	}
 	if p.After > 0 {
 		w.Header().Set("Retry-After", strconv.Itoa(int(p.After/time.Second)+1))

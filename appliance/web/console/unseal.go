@@ -1,8 +1,8 @@
 package console
 
 import (
-	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/keys"
 	"gatehouse/ui"
 )
 
@@ -11,14 +11,34 @@ func (v *requestContext) unseal() error {
 	if err := v.parseForm(); err != nil {
 		return err
 	}
-	in := v.r.PostForm
-	secret := admin.Secret{File: in.Get("file") != "", Passphrase: []byte(in.Get("passphrase")), Share: in.Get("share")}
-	defer clear(secret.Passphrase)
-	if !secret.File && (len(secret.Passphrase) == 0) == (secret.Share == "") {
-		return &formError{"Sealed", &ui.SealedPage{Form: newForm()}, problem.New(problem.BadValue, "exactly one secret is needed")}
+	passphrase := []byte(v.r.PostForm.Get("passphrase"))
+	defer clear(passphrase)
+	m, err := v.unsealMethod(passphrase)
+	if err == nil {
+		err = v.Admin.Unseal(v.ctx(), v.who, m)
 	}
-	if err := v.Admin.Unseal(v.ctx(), v.who, secret); err != nil {
-		return &formError{"Sealed", &ui.SealedPage{Form: newForm()}, err}
+	if err != nil {
+		return &formError{"Sealed", v.sealedPage(), err}
 	}
 	return v.redirect("/console/cluster", "done", "unsealed")
+}
+
+func (v *requestContext) unsealMethod(passphrase []byte) (keys.Method, error) {
+	switch in := v.r.PostForm; {
+	case in.Get("file") != "":
+		return keys.KeyFile{}, nil
+	case in.Get("hsm") != "":
+		return v.Admin.HSMMethod("")
+	case (len(passphrase) == 0) == (in.Get("share") == ""):
+		return nil, problem.New(problem.BadValue, "exactly one secret is needed")
+	case len(passphrase) > 0:
+		return keys.PassphraseText(passphrase), nil
+	default:
+		return keys.Shares{Share: in.Get("share")}, nil
+	}
+}
+
+func (v *requestContext) sealedPage() *ui.SealedPage {
+	seal := v.Admin.SealStatus()
+	return &ui.SealedPage{Form: newForm(), HasHSM: seal.Has(keys.HSM), HasKeyFile: seal.Has(keys.File), HSMProblem: v.HSM.Status().Problem}
 }

@@ -32,7 +32,7 @@ func New(c Config) (*Handlers, error) {
 		return nil, err
 	}
 	pages, err := console.New(console.Config{
-		Services: c.Services, Engine: c.Engine, Admin: c.Admin, AuditLog: c.AuditLog, Members: c.Members, Staff: c.Staff,
+		Services: c.Services, Engine: c.Engine, Admin: c.Admin, HSM: c.HSM, AuditLog: c.AuditLog, Members: c.Members, Staff: c.Staff,
 		State: c.Sources.State, Anomalies: c.Sources.Anomalies, Log: c.Log, Now: c.Now, Webhooks: c.Webhooks, Endpoint: c.Endpoint,
 		Tier:   c.Tier,
 		Export: server.SendBundle, Alone: server.RunLimited, Receive: server.ReceiveList, ReceivePack: server.ReceivePack, Stopping: c.Stopping,

@@ -139,6 +139,7 @@ func TestExamples(t *testing.T) {
 	send(branch, "issueCaptureLink", begun).Want(t, 201)
 	send(branch, "recordConsent", begun).Want(t, 200)
 	send(admin, "addSlot", nil).Want(t, 201)
+	admin.Do(t, "POST", "/v1/seal/hsm/reset", nil).Want(t, 200)
 	send(admin, "rebuildGallery", nil).Want(t, 202)
 	for _, id := range []string{"trySettings", "changeSettings", "undoSettings", "tryRules", "changeRules", "undoRules"} {
 		send(admin, id, nil).Want(t, 200)

@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/health"
+	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
@@ -59,6 +60,7 @@ type Config struct {
 	Version string
 	kyc.Services
 	Admin    *admin.Service
+	HSM      *hsmseal.Keeper
 	AuditLog *auditlog.Service
 	Imports  *tenantimport.Service
 	Webhooks *webhook.Notifier

@@ -20,7 +20,8 @@ func SealCommands() []cli.Command {
 			Manual: `
 Seals every server that the profile names, or only those given with --server. A sealed
 node runs no verifications and reads no data. It answers only liveness probes,
-seal status requests and unseal requests.
+seal status requests and unseal requests. A node with an HSM slot stays sealed, also
+after a restart, until someone runs 'gatehouse unseal'.
 
 The profile that 'gatehouse setup' writes names one server. With that profile, only that
 node is sealed, and the other nodes keep serving. A warning lists the unsealed nodes,
@@ -68,17 +69,20 @@ Example:
 			},
 		},
 		{
-			Name: "seal add", Args: "file|passphrase|shamir", Online: true, Summary: "add another way to unseal the node",
+			Name: "seal add", Args: "file|passphrase|shamir|hsm", Online: true, Summary: "add another way to unseal the node",
 			Manual: `
-Adds a slot: a key file, a passphrase or a set of shares that unseals the node. Any one
-slot is enough to unseal it. Each node has its own slots. If the profile names several
-servers, run the command once for each server, with --server.
+Adds a slot: a key file, a passphrase, a set of shares or an HSM key that unseals the
+node. Any one slot is enough to unseal it. Each node has its own slots. If the profile
+names several servers, run the command once for each server, with --server.
 
   file        a key file on the server, at the path given with --path
   passphrase  from --passphrase-file, else from stdin. On a terminal you are asked
               twice, and the input is hidden
   shamir      split among --shares holders, any --threshold of whom can unseal the
               node together. The shares are printed only once
+  hsm         a key in the HSM of the node's configuration, with which the node
+              unseals itself. The node generates the key and replaces it after each
+              erasure, unless --hsm-key names a key of your own
 
 Example:
   gatehouse seal add shamir --threshold 2 --shares 3`,
@@ -88,6 +92,7 @@ Example:
 				fs.StringVar(&s.passphrase, "passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
 				fs.IntVar(&s.threshold, "threshold", 0, "number `K` of holders needed to unseal")
 				fs.IntVar(&s.shares, "shares", 0, "total number `N` of holders")
+				fs.StringVar(&s.hsmKey, "hsm-key", "", "use the existing AES key with this `LABEL` instead of generating one")
 				return s.add
 			},
 		},
@@ -119,12 +124,34 @@ Example:
 			},
 		},
 		{
-			Name: "unseal", Args: "--file | --passphrase-file FILE | --share-file FILE", Online: true, Summary: "unseal the nodes",
+			Name: "seal reset-pin", Online: true, Summary: "allow HSM logins again after wrong PINs",
+			Manual: `
+After two failed logins to an HSM token, no node tries another, because a third could
+lock the token. First check the PIN with the vendor's tool, and write it to the PIN file
+of every node, even where it is already right. Then run this command once for the
+cluster. It also works on a sealed node. A node never repeats a PIN that was rejected.
+
+Example:
+  gatehouse seal reset-pin`,
+			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					if err := cli.CheckArgs(args); err != nil {
+						return err
+					}
+					return cli.CallAndPrint(c, func(n *client.Client) (*api.Seal, error) { return n.ResetHSMLogins(ctx) }, func(*api.Seal) string {
+						return "HSM logins are allowed again. Nodes whose PIN file was written after the last wrong PIN try within a minute.\n"
+					})
+				}
+			},
+		},
+		{
+			Name: "unseal", Args: "--file | --hsm | --passphrase-file FILE | --share-file FILE", Online: true, Summary: "unseal the nodes",
 			Manual: `
 Unseals every sealed server that the profile names, or only those given with --server.
-Use one of the node's slots: the key files on the server, a passphrase, or shares. Each
-holder of a share runs this command once, until enough shares have been entered. Each
-share is sent to the node that it was created for. Input on a terminal is hidden.
+Use one of the node's slots: the key files on the server, its HSM, a passphrase, or
+shares. Each holder of a share runs this command once, until enough shares have been
+entered. Each share is sent to the node that it was created for. Input on a terminal is
+hidden.
 
 With several servers, the result is printed for each server. If a server is unreachable
 or refuses the request, the other servers are still unsealed, and the exit code is not
@@ -136,13 +163,14 @@ Example:
   gatehouse unseal --share-file -`,
 			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 				file := fs.Bool("file", false, "let the node try its key files")
+				hsm := fs.Bool("hsm", false, "let the node ask its HSM")
 				passphrase := fs.String("passphrase-file", "", "read the passphrase from this `FILE` (- is stdin)")
 				share := fs.String("share-file", "", "read the share from this `FILE` (- is stdin)")
 				return func(ctx context.Context, c *cli.Call, args []string) error {
 					if err := cli.CheckArgs(args); err != nil {
 						return err
 					}
-					return unseal(ctx, c, *file, *passphrase, *share)
+					return unseal(ctx, c, *file, *hsm, *passphrase, *share)
 				}
 			},
 		},
@@ -158,6 +186,17 @@ func describeSeal(s *api.Seal) string {
 	for _, slot := range s.Slots {
 		cli.WriteField(&w, "slot", describeSlot(slot))
 	}
+	if cli.ValueOr(s.Manual, false) {
+		cli.WriteField(&w, "note", "an operator sealed the node, so it waits for 'gatehouse unseal --hsm'")
+	}
+	if h := s.Hsm; h != nil {
+		if h.Token != "" {
+			cli.WriteField(&w, "HSM", fmt.Sprintf("token %q, %s", h.Token, cli.Plural(h.FailedLogins, "failed login")))
+		}
+		if h.Problem != nil {
+			cli.WriteField(&w, "problem", *h.Problem)
+		}
+	}
 	if s.Warning != nil {
 		cli.WriteField(&w, "warning", *s.Warning)
 	}
@@ -169,6 +208,9 @@ func describeSlot(s api.SealSlot) string {
 	if s.Path != nil {
 		text += ", " + *s.Path
 	}
+	if s.HsmKey != nil {
+		text += fmt.Sprintf(", key %q in token %q", *s.HsmKey, cli.ValueOr(s.HsmToken, ""))
+	}
 	if s.Threshold != nil && s.Shares != nil {
 		text += fmt.Sprintf(", %d of %d shares", *s.Threshold, *s.Shares)
 	}
@@ -176,19 +218,21 @@ func describeSlot(s api.SealSlot) string {
 }
 
 type sealAddFlags struct {
-	path, passphrase  string
-	threshold, shares int
+	path, passphrase, hsmKey string
+	threshold, shares        int
 }
 
 func (s *sealAddFlags) add(ctx context.Context, c *cli.Call, args []string) error {
-	if err := cli.CheckArgs(args, "KIND: file, passphrase or shamir"); err != nil {
+	if err := cli.CheckArgs(args, "KIND: file, passphrase, shamir or hsm"); err != nil {
 		return err
 	}
 	kind := api.SealSlotKind(args[0])
 	file, passphrase, shamir := s.path != "", s.passphrase != "", s.threshold != 0 || s.shares != 0
 	switch {
 	case !kind.Valid():
-		return fmt.Errorf("%w: unknown kind of slot %q; use file, passphrase or shamir", cli.ErrUsage, args[0])
+		return fmt.Errorf("%w: unknown kind of slot %q; use file, passphrase, shamir or hsm", cli.ErrUsage, args[0])
+	case kind == api.SealSlotKindHsm && (file || passphrase || shamir), kind != api.SealSlotKindHsm && s.hsmKey != "":
+		return fmt.Errorf("%w: hsm takes --hsm-key LABEL and nothing else, and no other kind takes that flag", cli.ErrUsage)
 	case kind == api.SealSlotKindFile && (!file || passphrase || shamir):
 		return fmt.Errorf("%w: file needs --path PATH and nothing else", cli.ErrUsage)
 	case kind == api.SealSlotKindPassphrase && (file || shamir):
@@ -197,6 +241,9 @@ func (s *sealAddFlags) add(ctx context.Context, c *cli.Call, args []string) erro
 		return fmt.Errorf("%w: shamir needs --threshold K and --shares N, with 2 ≤ K ≤ N, and nothing else", cli.ErrUsage)
 	}
 	r := api.SlotRequest{Kind: kind}
+	if s.hsmKey != "" {
+		r.HsmKey = &s.hsmKey
+	}
 	switch kind {
 	case api.SealSlotKindFile:
 		r.Path = &s.path
@@ -223,21 +270,25 @@ func describeAddedSlot(a *api.SlotAdded, host string) string {
 	for _, share := range cli.ValueOr(a.Shares, nil) {
 		cli.WriteField(&w, "share", share)
 	}
+	if a.Slot.Kind == api.SealSlotKindHsm {
+		w.WriteString("\nWhile the node also has a file slot, the HSM protects nothing. Add a passphrase or shares for\n" +
+			"emergencies, then remove the file slot: see 'gatehouse seal status' and 'gatehouse seal remove'.\n")
+	}
 	if a.Shares != nil {
 		w.WriteString("\nThe shares are shown only once. Give one to each holder.\n")
 	}
 	return w.String()
 }
 
-func unseal(ctx context.Context, c *cli.Call, file bool, passphrase, share string) error {
+func unseal(ctx context.Context, c *cli.Call, file, hsm bool, passphrase, share string) error {
 	given := 0
-	for _, one := range []bool{file, passphrase != "", share != ""} {
+	for _, one := range []bool{file, hsm, passphrase != "", share != ""} {
 		if one {
 			given++
 		}
 	}
 	if given != 1 {
-		return fmt.Errorf("%w: requires one of --file, --passphrase-file FILE and --share-file FILE", cli.ErrUsage)
+		return fmt.Errorf("%w: requires one of --file, --hsm, --passphrase-file FILE and --share-file FILE", cli.ErrUsage)
 	}
 	servers, err := c.Node.NamedServers()
 	if err != nil {
@@ -246,6 +297,8 @@ func unseal(ctx context.Context, c *cli.Call, file bool, passphrase, share strin
 	var r api.UnsealRequest
 	if file {
 		r.File = &file
+	} else if hsm {
+		r.Hsm = &hsm
 	} else {
 		name, what, to := passphrase, "passphrase", &r.Passphrase
 		if share != "" {

@@ -62,6 +62,9 @@ The command creates a new key file for the node, at the path given by --seal-fil
 other ways to unseal the node once it runs: 'gatehouse seal add'. A restore that was
 interrupted continues if you repeat the command.
 
+With --hsm-library, --hsm-token and --hsm-pin-file, the node gets an HSM slot and no key
+file. The restore needs no key that the former nodes had in the HSM.
+
 Exit codes: 0 done; 1 refused, nothing was changed; 2 wrong usage; 12 the directory is not
 empty or cannot be used; 13 the backup needs a newer release.
 
@@ -76,12 +79,16 @@ Example:
 			fs.BoolVar(&r.Copy, "copy", false, "make a trial copy: leave the backup untouched, and start with backup, webhooks and log forwarding off")
 			fs.BoolVar(&r.ClusterIsGone, "cluster-is-gone", false, "take over the backup without checking for a running cluster")
 			fs.StringVar(&r.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
+			cli.DefineHSMSlot(fs, &r.HSM)
 			var until *cli.OptionalTime
 			fs.Var(cli.TimeFlag{To: &until}, "until", "restore everything as it was at this `TIME` (RFC 3339), instead of the newest state")
 			approved := fs.String("approved-by", "", "record in the audit log who or what authorised it: `CODE`s separated by commas")
 			return func(ctx context.Context, c *cli.Call, args []string) (err error) {
 				if r.Data == "" || len(args) > 0 {
 					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
+				}
+				if err := cli.CheckHSM(r.HSM); err != nil {
+					return err
 				}
 				if r.Approved, err = cli.ParseApprovals(*approved); err != nil {
 					return err
@@ -117,7 +124,11 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
 			say("  %s", item)
 		}
 	}
-	say("The key that unseals it is in %s.\nStart it: gatehouse run --data %s", r.SealFile, r.Data)
+	if r.SealFile == "" {
+		say("The HSM unseals it.\nStart it with the same --hsm flags: gatehouse run --data %s", r.Data)
+	} else {
+		say("The key that unseals it is in %s.\nStart it: gatehouse run --data %s", r.SealFile, r.Data)
+	}
 	if r.Pictures > 0 {
 		say("It then fetches %s from the backup, requested ones first.", cli.Plural(r.Pictures, "picture"))
 	}

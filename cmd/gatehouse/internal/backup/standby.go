@@ -37,7 +37,8 @@ able to read both folders, and to write its status and the fence to them.
 
 The command asks for the recovery secret once. The standby needs it for each new key
 copy, and stores it encrypted, behind its own key file (--seal-file). Protect the
-standby as you protect a node and the safe together.
+standby as you protect a node and the safe together. With --hsm-library, --hsm-token
+and --hsm-pin-file, it gets an HSM slot and no key file; start it with the same flags.
 
 If the backup has moved, or its secret or credentials have changed, stop the standby and
 run the command again on the same directory. It then keeps its data.
@@ -52,10 +53,14 @@ Example:
 			o := defineSource(fs, &r.Source)
 			fs.StringVar(&r.Data, "data", "", "the standby's `DIR`")
 			fs.StringVar(&r.SealFile, "seal-file", "", "`FILE` for the new key (default: DIR.seal)")
+			cli.DefineHSMSlot(fs, &r.HSM)
 			name := fs.String("node-name", "", "`NAME` under which the cluster shows the standby (default: the host's name)")
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				if r.Data == "" || len(args) > 0 {
 					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
+				}
+				if err := cli.CheckHSM(r.HSM); err != nil {
+					return err
 				}
 				if err := prepareSource(c, ctx, &r.Source, o); err != nil {
 					return err

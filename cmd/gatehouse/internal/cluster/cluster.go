@@ -235,11 +235,16 @@ Example:
   gatehouse cluster renew --data /var/lib/gatehouse`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			dir := fs.String("data", "", "the node's `DIR`")
+			var token offline.HSMOptions
+			cli.DefineHSM(fs, &token.Config)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				if *dir == "" || len(args) > 0 {
 					return fmt.Errorf("%w: requires --data DIR", cli.ErrUsage)
 				}
-				cert, authority, err := offline.RenewCertificate(*dir)
+				if err := cli.CheckHSM(token); err != nil {
+					return err
+				}
+				cert, authority, err := offline.RenewCertificate(ctx, *dir, token.Config)
 				if err != nil {
 					return c.FailWithNodeCode(err)
 				}

@@ -20,7 +20,9 @@ Joins the cluster that issued TOKEN ('gatehouse cluster invite'). DIR must be ne
 empty. The node presents the token over TLS, pinned to the cluster's own certificate
 authority, and receives a certificate and the cluster's keys. A key file unlocks these
 keys at each start. By default, the key file is DIR.seal, next to the data directory
-(see --seal-file). Move the key file to another storage medium.
+(see --seal-file). Move the key file to another storage medium. With --hsm-library,
+--hsm-token and --hsm-pin-file, the node gets an HSM slot and no key file; start it
+with the same flags.
 
 The other nodes connect to this one at HOST:PORT. Use --peer-listen if it should
 listen on a different address.
@@ -44,10 +46,14 @@ Example:
 			fs.StringVar(&j.Listen, "peer-listen", "", "listen for the other nodes on this `ADDRESS` (default: that of --peer)")
 			fs.StringVar(&j.Name, "name", "", "human-readable `NAME` of the node, for example server-2")
 			fs.StringVar(&j.SealFile, "seal-file", "", "create the key file at this `PATH` (default: DIR.seal)")
+			cli.DefineHSMSlot(fs, &j.HSM)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				j.Version = c.Build.Version
 				if len(args) != 1 || j.Data == "" || j.Peer == "" {
 					return fmt.Errorf("%w: requires TOKEN, --data DIR and --peer HOST:PORT", cli.ErrUsage)
+				}
+				if err := cli.CheckHSM(j.HSM); err != nil {
+					return err
 				}
 				j.Token = args[0]
 				out, err := offline.Join(ctx, j)

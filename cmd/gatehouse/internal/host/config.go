@@ -166,6 +166,7 @@ func configSections() []configSection {
 	return []configSection{
 		{"Where the node keeps its data. Anyone with both the data and the key file can read\neverything: move the key file to another medium.",
 			[]string{"data", "seal-file", "reserve"}},
+		{"The HSM that unseals the node, after 'gatehouse seal add hsm'", []string{"hsm-library", "hsm-token", "hsm-pin-file"}},
 		{"The API and the console for clients", []string{"listen", "console", "name", "certificate", "key"}},
 		{"The capture page for customers' phones", []string{"capture", "capture-url", "capture-certificate", "capture-key", "capture-proxy"}},
 		{"The other servers of the cluster", []string{"peer", "peer-listen", "node-name"}},

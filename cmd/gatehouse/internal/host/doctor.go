@@ -67,6 +67,7 @@ Examples:
 				}
 				all := append(s.Check(ctx), checkModels(r.call))
 				all = append(all, r.checkRuntime()...)
+				all = append(all, r.checkHSM(ctx)...)
 				if *device == "" && len(s.GPUs) > 0 && r.call.CUDA.Pack == "" { // --device alone asks only about the GPU
 					all = append(all, installer.Check{Name: "CUDA pack", Verdict: installer.Fail, Found: "device names a GPU, but runtime is not set",
 						Remedy: "run 'gatehouse install --runtime FILE' with the CUDA pack of this release, or set runtime to its path"})

@@ -372,6 +372,7 @@ func (in *installFlags) prepareJoin(c *cli.Call, i *installer.Installation) erro
 	}
 	i.Join = func(ctx context.Context, uid, gid int) error {
 		args := []string{"cluster", "join", in.token, "--data", i.Data, "--seal-file", i.KeyFile, "--peer", in.config.Peer, "--name", in.config.Name}
+		args = append(args, cli.HSMArgs(in.config.HSM)...)
 		if in.config.PeerListen != "" {
 			args = append(args, "--peer-listen", in.config.PeerListen)
 		}

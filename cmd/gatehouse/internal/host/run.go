@@ -54,6 +54,9 @@ passphrase or shares ('gatehouse seal add'). After moving it, start the node wit
 --seal-file and the new path, which it then remembers. Without a key file the node
 starts sealed and waits for 'gatehouse unseal'.
 
+HSM: with --hsm-library, --hsm-token and --hsm-pin-file, 'gatehouse seal add hsm' adds
+a slot in a PKCS#11 token. The node then unseals itself without a key file.
+
 Console: reviewers, compliance, auditors and administrators open
 https://HOST:PORT/console in a browser. With --console, the console has an address of
 its own, so that a firewall can separate staff from branch systems.
@@ -180,6 +183,7 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 	}}, "capture-proxy", "trust X-Forwarded-For from the reverse proxy at this address or `NETWORK`; may be repeated")
 	fs.StringVar(&r.config.SealFile,
 		"seal-file", "", "`PATH` of the key file: where the first start creates it, or where you moved it (default: DIR.seal, then the last path used)")
+	cli.DefineHSM(fs, &r.config.HSM)
 	fs.StringVar(&r.config.Peer, "peer", "", "`HOST:PORT` at which the other nodes of a cluster connect to this one (default: as at the previous start)")
 	fs.StringVar(&r.config.PeerListen, "peer-listen", "", "listen for the other nodes on this `ADDRESS` (default: that of --peer)")
 	fs.StringVar(&r.config.Name, "node-name", "", "human-readable `NAME` of the node, for example server-1 (default: as before)")

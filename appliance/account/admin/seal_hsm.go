@@ -1,0 +1,88 @@
+package admin
+
+import (
+	"context"
+	"errors"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm"
+	"gatehouse/store/state"
+)
+
+// HSMMethod returns the method for a slot in the node's HSM, for an operator's request. An empty label asks for a
+// managed key. The token is a setting of the node, because a library named by a caller would be code to run.
+func (s *Service) HSMMethod(label string) (keys.Method, error) {
+	if s.HSM == nil {
+		return nil, problem.New(problem.ClusterState, "this node has no HSM").
+			WithAdvice("set hsm-library, hsm-token and hsm-pin-file in its configuration, and restart it")
+	}
+	if label != "" && hsm.CheckLabel(label) != nil {
+		return nil, problem.New(problem.BadValue, "%v", hsm.ErrLabel).WithField("hsm_key")
+	}
+	if err := s.State.View(requireHSMVersion); err != nil {
+		return nil, err
+	}
+	s.HSM.Retry()
+	return keys.HSMKey{Token: s.HSM, Label: label}, nil
+}
+
+func requireHSMVersion(v *state.View) error {
+	if v.Version() >= uint64(command.MinVersion(command.Type_RESERVE_LOGIN)) {
+		return nil
+	}
+	return problem.New(problem.ClusterState, "an HSM cannot be used during an upgrade").
+		WithAdvice("finalise the upgrade first, with 'gatehouse cluster finalise'")
+}
+
+// AutoUnseal unseals the node with its HSM on the node's own behalf, unless an operator has sealed it.
+func (s *Service) AutoUnseal(ctx context.Context) error {
+	// The HSM is asked outside the lock first, so that one that hangs does not keep people from unsealing. If it
+	// answers, another slot may open although one does not.
+	if err := s.Keys.VerifyHSMSlots(ctx, s.HSM); errors.Is(err, hsm.ErrUnavailable) || errors.Is(err, hsm.ErrPINBlocked) {
+		return err
+	}
+	s.seal.Lock()
+	defer s.seal.Unlock()
+	if seal := s.Keys.Status(); seal.Manual || !seal.Sealed {
+		return nil
+	}
+	if err := s.Keys.Unseal(ctx, keys.HSMKey{Token: s.HSM}); err != nil {
+		return err
+	}
+	return s.finishUnseal(ctx, access.Caller{}, map[string]string{"kind": string(keys.HSM)})
+}
+
+// ResetHSMLogins clears the cluster's count of failed HSM logins.
+func (s *Service) ResetHSMLogins(ctx context.Context, c access.Caller) error {
+	if err := s.State.View(requireHSMVersion); err != nil {
+		return err
+	}
+	e := proposal.Event(c, audit.SealHSMReset, "node", s.Node)
+	c.Tenant = ""
+	if _, err := s.Propose(ctx, c, command.Type_RESET_LOGINS, &command.ResetLogins{}, nil, e); err != nil {
+		return err
+	}
+	if s.HSM != nil {
+		s.HSM.Retry()
+	}
+	return nil
+}
+
+// hsmProblem converts an error of the HSM to a problem, or returns nil. Those errors already say what to do.
+func hsmProblem(err error) *problem.Problem {
+	kind := problem.WrongSecret
+	switch {
+	case errors.Is(err, keys.ErrManagedLabel):
+		return problem.New(problem.BadValue, "%v", err).WithField("hsm_key")
+	case errors.Is(err, hsm.ErrUnavailable), errors.Is(err, keys.ErrHSMResult), errors.Is(err, hsm.ErrPINBlocked), errors.Is(err, keys.ErrOtherToken):
+		kind = problem.ClusterState // after a 503, clients would try another node
+	case !errors.Is(err, hsm.ErrKeyGone) && !errors.Is(err, hsm.ErrWrongPIN):
+		return nil
+	}
+	return problem.New(kind, "%v", err).WithAdvice("correct that, then try again")
+}

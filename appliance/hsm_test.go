@@ -1,0 +1,198 @@
+package appliance_test
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/keyrotation"
+	"gatehouse/store/audit"
+	"gatehouse/store/keys/hsm"
+	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testport"
+	"gatehouse/store/testwait"
+)
+
+func sealOf(t *testing.T, n *appliancetest.Node) (s api.Seal) {
+	t.Helper()
+	if a := n.Home.Admin.Do(t, "GET", "/v1/seal", nil); a.Status == 200 {
+		a.JSON(t, &s)
+	}
+	return s
+}
+
+func waitForHSMProblem(t *testing.T, n *appliancetest.Node, text string) {
+	t.Helper()
+	testwait.For(t, "the problem: "+text, func() bool {
+		h := sealOf(t, n).Hsm
+		return h != nil && h.Problem != nil && strings.Contains(*h.Problem, text)
+	})
+}
+
+// replaceKeyFile leaves a node with only an HSM slot.
+func replaceKeyFile(t *testing.T, n *appliancetest.Node) {
+	t.Helper()
+	n.Home.Admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(`{"kind":"hsm"}`)).Want(t, 201)
+	s := sealOf(t, n)
+	if s.Warning == nil || !strings.Contains(*s.Warning, "protects nothing") {
+		t.Errorf("no warning about the key file: %+v", s)
+	}
+	n.Home.Admin.Do(t, "DELETE", "/v1/seal/slots/"+s.Slots[0].Id, nil).Want(t, 200)
+}
+
+func TestHSMUnsealsANode(t *testing.T) {
+	token := hsmtest.New(t)
+	n := backedUp(t, appliancetest.Config(func(c *appliance.Config) {
+		c.HSM, c.Renewals = token.Config, keyrotation.Schedule{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
+	}))
+	admin, op, office := n.Home.Admin, n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	for body, status := range map[string]int{`{"kind":"hsm","hsm_key":"absent"}`: 422, `{"kind":"hsm","hsm_key":"gatehouse-seal-x"}`: 400,
+		`{"kind":"hsm","hsm_key":"a\nb"}`: 400, `{"kind":"hsm","path":"/key"}`: 400} {
+		admin.Do(t, "POST", "/v1/seal/slots", appliancetest.JSON(body)).Want(t, status)
+	}
+	replaceKeyFile(t, n.Node)
+	session := op.Create(t)
+	n.Restart(t, nil)
+	n.Serving(t)
+
+	t.Run("an operator's seal survives a restart", func(t *testing.T) {
+		admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
+		n.Restart(t, nil)
+		if s := sealOf(t, n.Node); !s.Sealed || s.Manual == nil {
+			t.Fatalf("%+v", s)
+		}
+		admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"hsm":true}`)).Want(t, 200)
+	})
+	t.Run("the node waits for its HSM", func(t *testing.T) {
+		plugIn := token.Inject(hsmtest.Removed)
+		n.Restart(t, nil)
+		waitForHSMProblem(t, n.Node, "is not present")
+		admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(`{"hsm":true}`)).Refused(t, "cluster-state")
+		plugIn()
+		n.Serving(t)
+	})
+	t.Run("an erasure is final only once the HSM key is replaced", func(t *testing.T) {
+		before := *sealOf(t, n.Node).Slots[0].HsmKey
+		repair := token.Inject(hsmtest.Crash)
+		path := "/v1/subjects/" + op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
+		office.Do(t, "DELETE", path+"?reason=subject_request", nil).Want(t, 200)
+		testwait.For(t, "a key that waits for the HSM", func() bool {
+			w := sealOf(t, n.Node).Warning
+			return w != nil && strings.Contains(*w, "is not destroyed yet")
+		})
+		isWiped := func() bool {
+			op.Create(t) // the node keeps serving, and its log grows
+			signed, _, _ := strings.Cut(office.Do(t, "GET", path+"/certificate", nil).Want(t, 200).Text(t, "note"), "\n\n")
+			c, err := audit.ParseCertificate(signed + "\n")
+			if err != nil {
+				t.Fatal(err)
+			}
+			return !c.Nodes[0].At.IsZero()
+		}
+		for range 50 {
+			if isWiped() {
+				t.Fatal("the node counts as wiped although the old HSM key exists")
+			}
+		}
+		testwait.For(t, "the alarm", func() bool { return strings.Contains(n.Log(), "hsm_failing") })
+		repair()
+		testwait.For(t, "the certificate", isWiped)
+		if now := *sealOf(t, n.Node).Slots[0].HsmKey; now == before || token.Keys() != 1 {
+			t.Errorf("key %s, and %d keys in the token", now, token.Keys())
+		}
+	})
+	t.Run("a restore to another HSM", func(t *testing.T) {
+		n.until(t)
+		other := hsmtest.New(t)
+		n.Change(func(c *appliance.Config) { c.HSM = other.Config })
+		n.Restart(t, func() {
+			if err := os.RemoveAll(n.Data); err != nil {
+				t.Fatal(err)
+			}
+			restore := func() error {
+				_, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: n.Data, ClusterIsGone: true,
+					HSM: offline.HSMOptions{Config: other.Config}}, time.Now())
+				return err
+			}
+			other.WritePIN("a wrong PIN")
+			for range 3 {
+				if err := restore(); !errors.Is(err, hsm.ErrWrongPIN) {
+					t.Fatal(err)
+				}
+			}
+			other.WritePIN(hsmtest.PIN)
+			if err := restore(); err != nil {
+				t.Fatal(err)
+			}
+		})
+		n.Serving(t)
+		op.Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
+		_, rejected := other.Logins()
+		if _, err := os.Stat(n.Data + ".seal"); !errors.Is(err, fs.ErrNotExist) || rejected != 1 || other.Keys() != 1 {
+			t.Errorf("key file: %v; %d rejected logins; %d keys", err, rejected, other.Keys())
+		}
+	})
+	if strings.Contains(n.Log(), hsmtest.PIN) {
+		t.Error("the PIN is in the log")
+	}
+}
+
+func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
+	token := hsmtest.New(t)
+	c := appliancetest.FoundCluster(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
+	first := c.Nodes[0]
+	replaceKeyFile(t, first)
+	for _, name := range []string{"b", "c"} {
+		peer, data := testport.Reserve(t), filepath.Join(t.TempDir(), "data")
+		invitation := first.Home.Admin.Do(t, "POST", "/v1/cluster/invitations", appliancetest.JSON(`{}`)).Want(t, 201).Text(t, "token")
+		if _, err := offline.Join(t.Context(), offline.JoinOptions{Data: data, Token: invitation, Peer: peer, Name: name, Version: "test",
+			HSM: offline.HSMOptions{Config: token.Config}}); err != nil {
+			t.Fatal(err)
+		}
+		n := appliancetest.Open(t, func(n *appliancetest.Node) { n.Data = data }, appliancetest.Config(func(c *appliance.Config) {
+			c.Data, c.HSM, c.Engine.Runtime.Workers = data, token.Config, 1
+		}))
+		n.Home = &appliancetest.Tenant{ID: first.Home.ID, Admin: n.At(first.Home.Admin)}
+		n.Serving(t)
+		c.Nodes = append(c.Nodes, n)
+	}
+	c.Steady(t, 3)
+	for _, n := range c.Nodes {
+		c.Stop(t, n)
+	}
+	if _, _, err := offline.RenewCertificate(t.Context(), first.Data, token.Config); err != nil {
+		t.Fatal(err)
+	}
+	token.WritePIN("a wrong PIN")
+	for _, n := range c.Nodes {
+		c.StartAgain(t, n)
+	}
+	for _, n := range c.Nodes {
+		waitForHSMProblem(t, n, "write the right PIN")
+	}
+	now := time.Now()
+	testwait.For(t, "the file system's clock", func() bool {
+		token.WritePIN(hsmtest.PIN)
+		written, _ := token.Config.PINWritten()
+		return written.After(now)
+	})
+	for _, n := range c.Nodes {
+		waitForHSMProblem(t, n, "gatehouse seal reset-pin")
+	}
+	first.Home.Admin.Do(t, "POST", "/v1/seal/hsm/reset", nil).Want(t, 200)
+	for _, n := range c.Nodes {
+		n.Serving(t)
+	}
+	if _, rejected := token.Logins(); rejected != 2 || token.Keys() != 3 {
+		t.Errorf("the token rejected %d logins and has %d keys", rejected, token.Keys())
+	}
+}

@@ -1,0 +1,148 @@
+// Package hsmseal runs a node's HSM slots: it unseals the node, replaces the HSM key after the root key, and counts
+// the logins of the whole cluster. An unsealed node never depends on it.
+package hsmseal
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/disk"
+	"gatehouse/store/keys"
+	"gatehouse/store/keys/hsm"
+	"gatehouse/store/state"
+)
+
+// The intervals are multiples of the client's first backoff, one second by default.
+const (
+	stepEvery   = 2  // looks for work, which calls the HSM only if there is some
+	verifyEvery = 60 // proves that the slots would open
+)
+
+var errNotConfigured = errors.New("the node has an HSM slot but no HSM: set hsm-library, hsm-token and hsm-pin-file, or remove the slot")
+
+// Config holds the dependencies of a Keeper.
+type Config struct {
+	Counter
+	Keys     *keys.Store
+	Settings hsm.Config
+	Client   *hsm.Client // nil if the node has no HSM
+	// Unseal unseals the node with its HSM slots, unless an operator has sealed it.
+	Unseal func(context.Context) error
+	// Alarm is called with what is wrong, or with "".
+	Alarm func(problem string)
+	// Fatal is called with a disk.ErrSync, after which the process must exit.
+	Fatal func(error)
+	Log   *slog.Logger
+}
+
+// Keeper does the background work for a node's HSM slots.
+type Keeper struct {
+	Config
+	verified time.Time
+	problem  atomic.Value // string
+}
+
+// New returns a Keeper. Call Run to start it.
+func New(c Config) *Keeper { return &Keeper{Config: c} }
+
+func (k *Keeper) unit() time.Duration { return cmp.Or(k.Settings.Backoff, time.Second) }
+
+// Run calls Step until ctx ends.
+func (k *Keeper) Run(ctx context.Context) {
+	tick := time.NewTicker(stepEvery * k.unit())
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+			k.Step(ctx)
+		}
+	}
+}
+
+// Step does the work that is due and updates the alarm. It must not be called concurrently.
+func (k *Keeper) Step(ctx context.Context) {
+	err, problem := k.step(ctx), ""
+	switch {
+	case errors.Is(err, disk.ErrSync):
+		k.Fatal(err)
+		return
+	case ctx.Err() != nil:
+		return
+	case err != nil:
+		problem, k.verified = err.Error(), time.Time{}
+	}
+	k.problem.Store(problem)
+	k.Alarm(problem)
+}
+
+func (k *Keeper) step(ctx context.Context) error {
+	seal := k.Keys.Status()
+	hasSlot := seal.Has(keys.HSM)
+	switch {
+	case k.Client == nil && hasSlot:
+		return errNotConfigured
+	case k.Client == nil, seal.Manual:
+		return nil
+	case seal.Sealed && hasSlot:
+		if err := k.Unseal(ctx); err != nil {
+			return err
+		}
+	}
+	destroyed, err := k.Keys.RefreshHSMSlots(ctx, k.Client)
+	for _, label := range destroyed {
+		e := &command.Event{Action: string(audit.KeyDestroy), ObjectType: "hsm_key", ObjectId: label, Result: string(audit.OK),
+			Facts: map[string]string{"node": k.Node}}
+		if err := k.Record(ctx, access.Caller{}, e); err != nil {
+			k.Log.Warn("an HSM key was destroyed, but the audit log does not say so", "key", label, "error", err)
+		}
+	}
+	if err != nil || !hasSlot {
+		return err
+	}
+	if time.Since(k.verified) >= verifyEvery*k.unit() {
+		if err := k.Keys.VerifyHSMSlots(ctx, k.Client); err != nil {
+			return err
+		}
+		k.verified = time.Now()
+	}
+	return k.checkNextLogin()
+}
+
+// checkNextLogin warns a node that is still logged in if it could not log in after a restart.
+func (k *Keeper) checkNextLogin() error {
+	t, err := k.logins(k.Settings.Token)
+	if err != nil {
+		return err
+	}
+	written, err := k.Settings.PINWritten()
+	if err != nil {
+		return err
+	}
+	return blocked(t, written)
+}
+
+// Status describes a node's HSM. Nothing in it is secret.
+type Status struct {
+	Token        string // empty if the node has no HSM
+	Problem      string
+	FailedLogins int // rejected or unresolved, in the whole cluster
+}
+
+// Status returns the outcome of the last step. It does not call the HSM.
+func (k *Keeper) Status() Status {
+	s := Status{Token: k.Settings.Token}
+	s.Problem, _ = k.problem.Load().(string)
+	if t, err := k.logins(s.Token); err == nil {
+		s.FailedLogins = state.FailedLogins(t)
+	}
+	return s
+}

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"flag"
+	"fmt"
+
+	"gatehouse/appliance/offline"
+	"gatehouse/store/keys/hsm"
+)
+
+// DefineHSM adds the flags that name an HSM token.
+func DefineHSM(fs *flag.FlagSet, c *hsm.Config) {
+	fs.StringVar(&c.Library, "hsm-library", "", "absolute `PATH` of the HSM vendor's PKCS#11 library")
+	fs.StringVar(&c.Token, "hsm-token", "", "`LABEL` of the token in the HSM")
+	fs.StringVar(&c.PINFile, "hsm-pin-file", "", "`FILE` with the token's user PIN")
+}
+
+// DefineHSMSlot adds the flags that choose an HSM slot in place of a new key file.
+func DefineHSMSlot(fs *flag.FlagSet, o *offline.HSMOptions) {
+	DefineHSM(fs, &o.Config)
+	fs.StringVar(&o.Key, "hsm-key", "", "use the existing HSM key with this `LABEL` instead of generating one")
+}
+
+// CheckHSM returns a usage error unless the HSM flags are complete or all absent.
+func CheckHSM(o offline.HSMOptions) error {
+	if !o.IsSet() && o.Key == "" {
+		return nil
+	}
+	if err := o.Validate(); err != nil {
+		return fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	return nil
+}
+
+// HSMArgs returns the flags that name the same token for another command.
+func HSMArgs(c hsm.Config) []string {
+	if !c.IsSet() {
+		return nil
+	}
+	return []string{"--hsm-library", c.Library, "--hsm-token", c.Token, "--hsm-pin-file", c.PINFile}
+}

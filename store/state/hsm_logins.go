@@ -1,0 +1,144 @@
+package state
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+)
+
+// A token locks itself after a few wrong PINs, and nodes that restart together would each try one. So every login
+// is reserved here first. The state learns nothing about the PIN, not even a hash.
+
+const (
+	// MaxFailedLogins limits the logins to one token that were rejected or are unresolved. Many tokens lock at three.
+	MaxFailedLogins = 2
+	// maxTokens bounds the row. A node has one token, and only tokens with failures are listed.
+	maxTokens = 64
+)
+
+var metaHSMLogins = []byte("hsm_logins")
+
+// HSMLogins returns the count of a token's logins.
+func (v *View) HSMLogins(token string) (*command.TokenLogins, error) {
+	all, err := loadOptional[command.HSMLogins](v, meta, metaHSMLogins)
+	return tokenLogins(all, token), err
+}
+
+func tokenLogins(all *command.HSMLogins, token string) *command.TokenLogins {
+	for _, t := range all.GetTokens() {
+		if t.Token == token {
+			return proto.CloneOf(t)
+		}
+	}
+	return &command.TokenLogins{Token: token}
+}
+
+// AdmitLogin resolves in t what the token's flag reveals, and reports whether the login may be made. Proposers use
+// it to avoid commands that would be refused.
+func AdmitLogin(t *command.TokenLogins, p *command.ReserveLogin) bool {
+	// A node logs in once at a time, so its earlier login was interrupted. If the token has seen no wrong PIN, that
+	// costs nothing. A wrong PIN that no known login explains comes from another site or tool, and counts too.
+	interrupted := dropPending(t, p.Node)
+	if p.CountLow && (interrupted || FailedLogins(t) == 0) {
+		t.Rejected++
+	}
+	return FailedLogins(t) < MaxFailedLogins && p.PinWrittenNs > t.PinAfterNs
+}
+
+// FailedLogins returns the number of logins that were rejected or are unresolved.
+func FailedLogins(t *command.TokenLogins) int { return int(t.Rejected) + len(t.Pending) }
+
+func dropPending(t *command.TokenLogins, node string) (found bool) {
+	found = slices.Contains(t.Pending, node)
+	t.Pending = slices.DeleteFunc(t.Pending, func(n string) bool { return n == node })
+	return found
+}
+
+func (a *applier) reserveLogin(p *command.ReserveLogin) error {
+	return a.changeLogins(p.Token, p.Node, func(t *command.TokenLogins) error {
+		if !AdmitLogin(t, p) {
+			return refuse(LoginsBlocked)
+		}
+		t.Pending, t.LastNs = append(t.Pending, p.Node), a.ProposedAtNs
+		return nil
+	})
+}
+
+func (a *applier) settleLogin(p *command.SettleLogin) error {
+	return a.changeLogins(p.Token, p.Node, func(t *command.TokenLogins) error {
+		dropPending(t, p.Node)
+		switch {
+		case p.Accepted && p.Rejected:
+			return refuse(Malformed)
+		case p.Accepted: // the token has reset its own count
+			t.Rejected, t.Pending = 0, nil
+		case p.Rejected:
+			t.Rejected, t.LastNs = min(t.Rejected+1, MaxFailedLogins), a.ProposedAtNs
+		}
+		return nil
+	})
+}
+
+// resetLogins allows logins again. Any node may hold the PIN that was rejected, so each must have its PIN file
+// written again first.
+func (a *applier) resetLogins() error {
+	all, err := loadOptional[command.HSMLogins](a, meta, metaHSMLogins)
+	if err != nil {
+		return err
+	}
+	var reset []*command.TokenLogins
+	for _, t := range all.GetTokens() {
+		after := t.PinAfterNs
+		if t.Rejected > 0 {
+			after = max(after, t.LastNs)
+		}
+		reset = append(reset, &command.TokenLogins{Token: t.Token, PinAfterNs: after})
+	}
+	return a.storeLogins(reset)
+}
+
+func (a *applier) changeLogins(token, node string, change func(*command.TokenLogins) error) error {
+	if !isValidName(token) || !isValidName(node) {
+		return refuse(Malformed)
+	}
+	all, err := loadOptional[command.HSMLogins](a, meta, metaHSMLogins)
+	if err != nil {
+		return err
+	}
+	t := tokenLogins(all, token)
+	if err := change(t); err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(slices.Clone(all.GetTokens()), func(o *command.TokenLogins) bool { return o.Token == token })
+	if len(others) >= maxTokens {
+		return refuse(LoginsBlocked)
+	}
+	return a.storeLogins(append(others, t))
+}
+
+func (a *applier) storeLogins(tokens []*command.TokenLogins) error {
+	tokens = slices.DeleteFunc(tokens, func(t *command.TokenLogins) bool { return FailedLogins(t) == 0 && t.PinAfterNs == 0 })
+	if len(tokens) == 0 {
+		a.del(meta, metaHSMLogins)
+		return nil
+	}
+	return a.store(meta, metaHSMLogins, &command.HSMLogins{Tokens: tokens})
+}
+
+func (c *checker) checkHSMLogins() error {
+	all, err := loadOptional[command.HSMLogins](c, meta, metaHSMLogins)
+	if err != nil {
+		return c.addFinding("row", describeRow(meta, metaHSMLogins), "the count of HSM logins cannot be decoded")
+	}
+	seen := map[string]bool{}
+	for _, t := range all.GetTokens() {
+		ok := isValidName(t.Token) && !seen[t.Token] && t.Rejected <= MaxFailedLogins && len(t.Pending) <= MaxFailedLogins
+		if err := c.expect(ok, "row", describeRow(meta, metaHSMLogins), "a token is listed twice or has too many logins"); err != nil {
+			return err
+		}
+		seen[t.Token] = true
+	}
+	return nil
+}
