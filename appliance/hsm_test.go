@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/audit"
+	"gatehouse/store/backup"
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
 	"gatehouse/store/testport"
@@ -195,4 +196,39 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 	if _, rejected := token.Logins(); rejected != 2 || token.Keys() != 3 {
 		t.Errorf("the token rejected %d logins and has %d keys", rejected, token.Keys())
 	}
+}
+
+func TestStandbyWithAnHSM(t *testing.T) {
+	token := hsmtest.New(t)
+	n, people := withApprovers(t, appliancetest.Config(renewsSoon))
+	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	s := &site{config: n.Configuration()}
+	s.Data = filepath.Join(t.TempDir(), "standby")
+	s.config.Data, s.config.HSM = s.Data, token.Config
+	options := offline.RestoreOptions{Source: n.from, Data: s.Data, HSM: offline.HSMOptions{Config: token.Config}}
+	if made, err := offline.InitStandby(t.Context(), options, "second site", time.Now()); err != nil || made.SealFile != "" {
+		t.Fatalf("%+v, %v", made, err)
+	}
+	s.start(t)
+	plugIn := token.Inject(hsmtest.Removed)
+	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
+	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=subject_request", nil).Want(t, 200)
+	if status := s.awaitProblem(t, "the HSM is unavailable"); status.WipedUntil != 0 {
+		t.Errorf("the standby counts as wiped without its HSM: %+v", status)
+	}
+	plugIn()
+	s.await(t, func(s *offline.StandbyStatus) bool { return s.WipedUntil != 0 && s.Problem == "" })
+	if _, err := s.stop(); err != nil || token.Keys() != 1 {
+		t.Fatalf("%d keys in the token: %v", token.Keys(), err)
+	}
+	s.start(t)
+	if err := n.End(); err != nil {
+		t.Fatal(err)
+	}
+	s.approve(t, backup.OldSiteIsolated, people[:]...)
+	if _, err := s.Promote(t.Context(), offline.PromoteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	s.stop()
+	s.openNode(t, n).Serving(t)
 }

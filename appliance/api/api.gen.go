@@ -703,6 +703,7 @@ func (e Role) Valid() bool {
 // Defines values for SealSlotKind.
 const (
 	SealSlotKindFile       SealSlotKind = "file"
+	SealSlotKindHsm        SealSlotKind = "hsm"
 	SealSlotKindPassphrase SealSlotKind = "passphrase"
 	SealSlotKindShamir     SealSlotKind = "shamir"
 )
@@ -711,6 +712,8 @@ const (
 func (e SealSlotKind) Valid() bool {
 	switch e {
 	case SealSlotKindFile:
+		return true
+	case SealSlotKindHsm:
 		return true
 	case SealSlotKindPassphrase:
 		return true
@@ -3834,6 +3837,10 @@ type ScreeningSource struct {
 
 // Seal defines model for Seal.
 type Seal struct {
+	Hsm *SealHSM `json:"hsm,omitempty"`
+
+	// Manual An operator has sealed the node, so its HSM does not unseal it automatically
+	Manual       *bool      `json:"manual,omitempty"`
 	Sealed       bool       `json:"sealed"`
 	SharesGiven  *int       `json:"shares_given,omitempty"`
 	SharesNeeded *int       `json:"shares_needed,omitempty"`
@@ -3841,9 +3848,25 @@ type Seal struct {
 	Warning      *string    `json:"warning,omitempty"`
 }
 
+// SealHSM defines model for SealHSM.
+type SealHSM struct {
+	// FailedLogins Logins of all nodes that were rejected or are unresolved; at 2, no node logs in
+	FailedLogins int `json:"failed_logins"`
+
+	// Problem Why the node cannot use its HSM slots
+	Problem *string `json:"problem,omitempty"`
+
+	// Token Label of the node's token; empty if none is configured
+	Token string `json:"token"`
+}
+
 // SealSlot defines model for SealSlot.
 type SealSlot struct {
-	CreatedAt time.Time    `json:"created_at"`
+	CreatedAt time.Time `json:"created_at"`
+
+	// HsmKey Label of the key in the HSM
+	HsmKey    *string      `json:"hsm_key,omitempty"`
+	HsmToken  *string      `json:"hsm_token,omitempty"`
 	Id        string       `json:"id"`
 	Kind      SealSlotKind `json:"kind"`
 	Path      *string      `json:"path,omitempty"`
@@ -4089,6 +4112,8 @@ type SlotAdded struct {
 
 // SlotRequest defines model for SlotRequest.
 type SlotRequest struct {
+	// HsmKey Label of an existing AES key; by default the node generates and rotates its own
+	HsmKey     *string      `json:"hsm_key,omitempty"`
 	Kind       SealSlotKind `json:"kind"`
 	Passphrase *string      `json:"passphrase,omitempty"`
 
@@ -4797,6 +4822,7 @@ type Unlocked struct {
 // UnsealRequest Exactly one member is required.
 type UnsealRequest struct {
 	File       *bool   `json:"file,omitempty"`
+	Hsm        *bool   `json:"hsm,omitempty"`
 	Passphrase *string `json:"passphrase,omitempty"`
 	Share      *string `json:"share,omitempty"`
 }

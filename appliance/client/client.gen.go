@@ -43,6 +43,11 @@ func (c *Client) Seal(ctx context.Context) (*api.Seal, error) {
 	return doJSON[api.Seal](ctx, c, request{method: http.MethodPost, path: []string{"v1", "seal", "close"}})
 }
 
+// ResetHSMLogins calls POST /v1/seal/hsm/reset: Allow HSM logins again after wrong PINs.
+func (c *Client) ResetHSMLogins(ctx context.Context) (*api.Seal, error) {
+	return doJSON[api.Seal](ctx, c, request{method: http.MethodPost, path: []string{"v1", "seal", "hsm", "reset"}})
+}
+
 // AddSlot calls POST /v1/seal/slots: Add another way to unseal.
 func (c *Client) AddSlot(ctx context.Context, body api.SlotRequest) (*api.SlotAdded, error) {
 	r, err := request{method: http.MethodPost, path: []string{"v1", "seal", "slots"}}.withJSON(body)

@@ -32,6 +32,7 @@ func FuzzSealFile(f *testing.F) {
 	whole := read(f, "seal.json")
 	f.Add(whole)
 	f.Add(whole[:len(whole)/2])
+	f.Add(bytes.Replace(whole, []byte(`"kind": "file"`), []byte(`"kind": "hsm", "hsm": {"token": "t", "label": "k", "secret": "AAAA"}`), 1))
 	f.Add(bytes.Replace(whole, []byte("65536"), []byte("4294967295"), 1))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		s, err := parseSealFile(data)

@@ -17,6 +17,7 @@ func Routes() []Route {
 		{"getSealStatus", "GET", "/v1/seal", []Role{PlatformAdmin, Monitor}, "", Sealed | Local},
 		{"sealNode", "POST", "/v1/seal/close", []Role{PlatformAdmin}, "seal.seal", 0},
 		{"unsealNode", "POST", "/v1/seal/open", []Role{PlatformAdmin}, "seal.unseal", Sealed | Local},
+		{"resetHSMLogins", "POST", "/v1/seal/hsm/reset", []Role{PlatformAdmin}, "seal.hsm.reset", Sealed},
 		{"addSlot", "POST", "/v1/seal/slots", []Role{PlatformAdmin}, "seal.slot.add", 0},
 		{"removeSlot", "DELETE", "/v1/seal/slots/{slot}", []Role{PlatformAdmin}, "seal.slot.remove", 0},
 		{"getCluster", "GET", "/v1/cluster", []Role{PlatformAdmin, Monitor}, "", Local},

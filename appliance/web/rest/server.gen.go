@@ -344,6 +344,9 @@ type ServerInterface interface {
 	// SealNode Wipe every key from memory
 	// (POST /v1/seal/close)
 	SealNode(w http.ResponseWriter, r *http.Request)
+	// ResetHSMLogins Allow HSM logins again after wrong PINs
+	// (POST /v1/seal/hsm/reset)
+	ResetHSMLogins(w http.ResponseWriter, r *http.Request)
 	// UnsealNode Unseal the node
 	// (POST /v1/seal/open)
 	UnsealNode(w http.ResponseWriter, r *http.Request)
@@ -4388,6 +4391,20 @@ func (siw *ServerInterfaceWrapper) SealNode(w http.ResponseWriter, r *http.Reque
 	handler.ServeHTTP(w, r)
 }
 
+// ResetHSMLogins operation middleware
+func (siw *ServerInterfaceWrapper) ResetHSMLogins(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ResetHSMLogins(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // UnsealNode operation middleware
 func (siw *ServerInterfaceWrapper) UnsealNode(w http.ResponseWriter, r *http.Request) {
 
@@ -7224,6 +7241,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/screenings/file", wrapper.ScreenFile)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/seal", wrapper.GetSealStatus)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/close", wrapper.SealNode)
+	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/hsm/reset", wrapper.ResetHSMLogins)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/open", wrapper.UnsealNode)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/seal/slots", wrapper.AddSlot)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/seal/slots/{slot}", wrapper.RemoveSlot)
