@@ -156,7 +156,8 @@ func (n *node) verify(ctx context.Context) error {
 			_, err = n.Propose(ctx, n.caller, of, p, nil, events...)
 		}
 	}
-	do(command.Type_CREATE_SESSION, &command.CreateSession{Session: s, Subject: &command.Subject{Id: s.Subject, Tenant: s.Tenant, Key: wrapped, CreatedNs: now}},
+	do(command.Type_CREATE_SESSION, &command.CreateSession{Session: s,
+		Subject: &command.Subject{Id: s.Subject, Tenant: s.Tenant, Key: wrapped, CreatedNs: now}},
 		about(audit.SessionCreate, nil), about(audit.ConsentRecord, nil))
 	for _, slot := range state.RequiredSlots(s.Kind) {
 		added := n.events.Evidence(n.caller, &events.Verified{Session: s.Id, Subject: s.Subject}, slot)
@@ -171,7 +172,8 @@ func (n *node) verify(ctx context.Context) error {
 	do(command.Type_SUBMIT, &command.Submit{Session: s.Id, Node: n.Node}, about(audit.SessionSubmit, nil))
 	decided := n.events.Decided(true, about)
 	decided[0].Openings = member.Bytes(openingBytes)
-	do(command.Type_COMPLETE, &command.Complete{Session: s.Id, Attempt: 1, Outcome: state.Approved, Searched: math.MaxUint64, SearchedApplicants: math.MaxUint64,
+	do(command.Type_COMPLETE, &command.Complete{Session: s.Id, Attempt: 1, Outcome: state.Approved,
+		Searched: math.MaxUint64, SearchedApplicants: math.MaxUint64,
 		Result:   &command.Result{Session: s.Id, Summary: member.Bytes(member.SummaryBytes), Detail: member.Bytes(member.DetailBytes)},
 		Template: &command.Template{Session: s.Id, Model: "simulated", Sealed: member.Bytes(templateBytes)}}, decided...)
 	return err

@@ -133,7 +133,8 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
 		say("It then fetches %s from the backup, requested ones first.", cli.Plural(r.Pictures, "picture"))
 	}
 	if r.Tiered > 0 {
-		say("The storage tier keeps %s. If the node cannot reach it, it reads them from the backup: see 'gatehouse tier status'.", cli.Plural(r.Tiered, "picture"))
+		say("The storage tier keeps %s. If the node cannot reach it, it reads them from the backup: see 'gatehouse tier status'.",
+			cli.Plural(r.Tiered, "picture"))
 	}
 	if r.Copy {
 		say("This is a copy: the backup was not changed, and backup, webhooks and log forwarding are off. Delete it and its key when you are done.")
