@@ -17,7 +17,7 @@ func TestTierCommands(t *testing.T) {
 		{"enable --to " + dir + " --after 3w", 2, "whole days"},
 		{"enable --to " + dir + " --after 30d", 0, "30 days after"},
 		{"status", 1, "no backup is enabled"},
-		{"forget " + dir, 1, "not a former target"},
+		{"forget " + dir, 3, "not a former target"},
 		{"disable", 0, "all pictures are on the nodes"},
 	} {
 		if o := s.as(t, "admin", words("tier "+step.args)...); o.code != step.code || !strings.Contains(o.stdout+o.stderr, step.want) {
