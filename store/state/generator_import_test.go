@@ -175,7 +175,8 @@ func (g *generator) sendRows(staged *state.Staging) {
 	must(g.t, staged.Commands(g.unfinished(), func(p *command.ImportRows) error {
 		from := p.From
 		for rows := range slices.Chunk(p.Rows, 300) {
-			g.insist(g.command(command.Type_IMPORT_ROWS, "", &command.ImportRows{Tenant: p.Tenant, Attempt: p.Attempt, From: from, Digest: p.Digest, Rows: rows}))
+			some := &command.ImportRows{Tenant: p.Tenant, Attempt: p.Attempt, From: from, Digest: p.Digest, Rows: rows}
+			g.insist(g.command(command.Type_IMPORT_ROWS, "", some))
 			from += uint64(len(rows))
 		}
 		return nil

@@ -182,9 +182,10 @@ func TestImportTakesNothingFromOtherTenants(t *testing.T) {
 	w = target(t)
 	w.ok(w.beginImport("file"))
 	encode := func(m proto.Message) []byte { b, _ := proto.Marshal(m); return b }
+	provider := &command.Provider{Groups: []*command.Group{{Role: state.PlatformAdmin}}}
 	for name, row := range map[string]*command.ImportedRow{
 		"platform role":      {Table: "clients", Key: []byte("ten_a\x00cli_x"), Value: encode(admin("ten_a", "cli_x"))},
-		"provider's role":    {Table: "providers", Key: []byte("ten_a"), Value: encode(&command.Provider{Groups: []*command.Group{{Role: state.PlatformAdmin}}})},
+		"provider's role":    {Table: "providers", Key: []byte("ten_a"), Value: encode(provider)},
 		"other tenant's key": {Table: "clients", Key: []byte("ten_b\x00cli_x"), Value: encode(client("ten_a", "cli_x"))},
 		"other tenant's row": {Table: "clients", Key: []byte("ten_a\x00cli_x"), Value: encode(client("ten_b", "cli_x"))},
 		"other's credential": {Table: "credentials", Key: append([]byte("key\x00"), hash("x")...), Value: []byte("ten_b\x00cli_platform")},
