@@ -121,6 +121,8 @@ func audited() (all []access.Route) {
 	last := []string{"retireAuditKey", "removeSlot", "removeBlocked", "removeWebhook", "revokeClient", "eraseSubject", "rotateKeys", "sealNode", "unsealNode"}
 	for _, r := range appliancetest.Routes() {
 		switch r.Operation {
+		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // need an approved export: see package tenantexport
+			continue
 		case "setup", "transferLeadership", "removeMember": // setup is for a node without a tenant
 			continue
 		case "removeStandby": // needs a standby: TestStandbyErases

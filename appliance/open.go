@@ -449,7 +449,7 @@ func (n *Node) openAPI() error {
 		Admin: administration, HSM: n.hsmSlots,
 		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
-		Imports:  imports,
+		Imports: imports, TenantExports: n.newTenantExports(),
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },
 	}})
 	if err != nil {

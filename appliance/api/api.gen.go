@@ -1039,6 +1039,30 @@ func (e StatisticsFormat) Valid() bool {
 	}
 }
 
+// Defines values for TenantExportStatus.
+const (
+	TenantExportStatusApproved    TenantExportStatus = "approved"
+	TenantExportStatusReceived    TenantExportStatus = "received"
+	TenantExportStatusRequested   TenantExportStatus = "requested"
+	TenantExportStatusUnconfirmed TenantExportStatus = "unconfirmed"
+)
+
+// Valid indicates whether the value is a known member of the TenantExportStatus enum.
+func (e TenantExportStatus) Valid() bool {
+	switch e {
+	case TenantExportStatusApproved:
+		return true
+	case TenantExportStatusReceived:
+		return true
+	case TenantExportStatusRequested:
+		return true
+	case TenantExportStatusUnconfirmed:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TenantTest.
 const (
 	TenantTestLoad      TenantTest = "load"
@@ -4525,6 +4549,56 @@ type Tenant struct {
 	Test *TenantTest `json:"test,omitempty"`
 }
 
+// TenantErasures defines model for TenantErasures.
+type TenantErasures struct {
+	// ExpiredOmitted People who are left out because they were erased for the reason `retention`
+	ExpiredOmitted int    `json:"expired_omitted"`
+	Export         string `json:"export"`
+
+	// LinkedMissing Subjects that a deleted tenant's log does not name, because their person had more than 33
+	LinkedMissing int       `json:"linked_missing"`
+	Since         time.Time `json:"since"`
+	Subjects      []string  `json:"subjects"`
+	Tenant        string    `json:"tenant"`
+}
+
+// TenantExport defines model for TenantExport.
+type TenantExport struct {
+	// DataAt The time of the data in its last download; absent: none has started
+	DataAt *time.Time `json:"data_at,omitempty"`
+
+	// ExpiresAt Of the request or its approval
+	ExpiresAt *time.Time `json:"expires_at,omitempty"`
+
+	// Failure Why the last download failed
+	Failure *string `json:"failure,omitempty"`
+
+	// Id Of the request. `earlier` stands for all but the last 63 exports
+	Id         string     `json:"id"`
+	ReceivedAt *time.Time `json:"received_at,omitempty"`
+
+	// Sha256 Of the file, as its receipt states it
+	Sha256 *string `json:"sha256,omitempty"`
+
+	// Status `unconfirmed`: a download started, and the approval ended without a receipt
+	Status TenantExportStatus `json:"status"`
+}
+
+// TenantExportReceipt defines model for TenantExportReceipt.
+type TenantExportReceipt struct {
+	// Sha256 Of the file
+	Sha256 string `json:"sha256"`
+}
+
+// TenantExportStatus `unconfirmed`: a download started, and the approval ended without a receipt
+type TenantExportStatus string
+
+// TenantExports defines model for TenantExports.
+type TenantExports struct {
+	// Exports The oldest first
+	Exports []TenantExport `json:"exports"`
+}
+
 // TenantImport defines model for TenantImport.
 type TenantImport struct {
 	// Abandoned Its rows are being deleted
@@ -5008,6 +5082,9 @@ type CaseID = string
 
 // Cursor defines model for Cursor.
 type Cursor = string
+
+// ExportID defines model for ExportID.
+type ExportID = string
 
 // IdempotencyKey defines model for IdempotencyKey.
 type IdempotencyKey = string
@@ -5672,6 +5749,21 @@ type CreateTenantParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// ListTenantErasuresParams defines parameters for ListTenantErasures.
+type ListTenantErasuresParams struct {
+	// Export Since this export (default: since the first)
+	Export *string `form:"export,omitempty" json:"export,omitempty"`
+
+	// Expired Also list those erased for the reason `retention`, whose periods may still run elsewhere
+	Expired *bool `form:"expired,omitempty" json:"expired,omitempty"`
+}
+
+// DownloadTenantExportParams defines parameters for DownloadTenantExport.
+type DownloadTenantExportParams struct {
+	// SkipLost Treat a picture of which no intact copy is left as deleted, instead of failing
+	SkipLost *bool `form:"skip_lost,omitempty" json:"skip_lost,omitempty"`
+}
+
 // DisableTierParams defines parameters for DisableTier.
 type DisableTierParams struct {
 	// Forget Do not disable the tier, but stop deleting from the former target with this address
@@ -5921,6 +6013,9 @@ type SetTariffJSONRequestBody = Tariff
 
 // CreateTenantJSONRequestBody defines body for CreateTenant for application/json ContentType.
 type CreateTenantJSONRequestBody = TenantRequest
+
+// ConfirmTenantExportJSONRequestBody defines body for ConfirmTenantExport for application/json ContentType.
+type ConfirmTenantExportJSONRequestBody = TenantExportReceipt
 
 // SetQuotaJSONRequestBody defines body for SetQuota for application/json ContentType.
 type SetQuotaJSONRequestBody = Quota

@@ -1053,6 +1053,95 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/exports:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    get:
+      operationId: listTenantExports
+      x-roles: [platform_admin]
+      x-client: TenantExports
+      tags: [administration]
+      summary: The exports of a tenant, also of a deleted one
+      responses:
+        "200": {description: Exports, content: {application/json: {schema: {$ref: "#/components/schemas/TenantExports"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/exports/{export}:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}, {$ref: "#/components/parameters/ExportID"}]
+    get:
+      operationId: downloadTenantExport
+      x-roles: [platform_admin]
+      x-audit: tenant.export
+      tags: [administration]
+      summary: Download everything of a tenant, once its export is approved
+      description: |
+        The file is encrypted to the recipients of the request. Each download is a new, consistent copy of the
+        tenant, and is recorded in the audit logs before the first byte, which can take minutes.
+
+        If the node cannot finish, it breaks the connection, and `listTenantExports` has the reason. A
+        download can be repeated until its receipt is sent or the approval expires.
+      parameters:
+        - {name: skip_lost, in: query, description: "Treat a picture of which no intact copy is left as deleted, instead of failing", schema: {type: boolean}}
+      responses:
+        "200": {description: "An export (docs/spec/tenant-export.md)", content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/exports/{export}/receipt:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}, {$ref: "#/components/parameters/ExportID"}]
+    put:
+      operationId: confirmTenantExport
+      x-roles: [platform_admin]
+      x-audit: tenant.export.receive
+      x-client: ConfirmTenantExport
+      tags: [administration]
+      summary: Confirm that an export is stored whole, which ends its approval
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TenantExportReceipt"}
+            example: {sha256: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08}
+      responses:
+        "200": {description: The exports afterwards, content: {application/json: {schema: {$ref: "#/components/schemas/TenantExports"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/erasures:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    get:
+      operationId: listTenantErasures
+      x-roles: [platform_admin]
+      x-audit: access.audit
+      tags: [administration]
+      summary: The people who were erased since an export
+      description: |
+        Whoever holds the export must erase them too. The list comes from the tenant's audit log, so it is
+        also available for a deleted tenant.
+      parameters:
+        - {name: export, in: query, description: "Since this export (default: since the first)", schema: {type: string, maxLength: 64}}
+        - {name: expired, in: query, description: "Also list those erased for the reason `retention`, whose periods may still run elsewhere", schema: {type: boolean}}
+      responses:
+        "200": {description: Erasures, content: {application/json: {schema: {$ref: "#/components/schemas/TenantErasures"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/tenants:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -4493,6 +4582,7 @@ components:
     ReportFileFormatQuery: {name: format, in: query, description: "The file's format (default: `json`)", schema: {$ref: "#/components/schemas/ReportFileFormat"}}
     WebhookID: {name: webhook, in: path, required: true, schema: {type: string, maxLength: 64}}
     TenantID: {name: tenant, in: path, required: true, schema: {type: string, maxLength: 64}}
+    ExportID: {name: export, in: path, required: true, description: The id of the request, schema: {type: string, maxLength: 64}}
     CaseID: {name: case, in: path, required: true, schema: {type: string, maxLength: 64}}
     UserID: {name: user, in: path, required: true, schema: {type: string, maxLength: 64}}
     SubjectID: {name: subject, in: path, required: true, schema: {type: string, maxLength: 64}}
@@ -6280,6 +6370,37 @@ components:
         at: {type: string, format: date-time, description: "Absent: still pending"}
         replaced: {type: boolean, description: "`true`: a restore replaced this disk, and the node's id went to the new one"}
         down: {type: boolean, description: "`true`: the member is pending and does not respond"}
+    TenantExport:
+      type: object
+      required: [id, status]
+      properties:
+        id: {type: string, description: "Of the request. `earlier` stands for all but the last 63 exports"}
+        status: {$ref: "#/components/schemas/TenantExportStatus"}
+        expires_at: {type: string, format: date-time, description: Of the request or its approval}
+        data_at: {type: string, format: date-time, description: "The time of the data in its last download; absent: none has started"}
+        failure: {type: string, description: Why the last download failed}
+        received_at: {type: string, format: date-time}
+        sha256: {type: string, description: "Of the file, as its receipt states it"}
+    TenantExportStatus: {type: string, enum: [requested, approved, received, unconfirmed], description: "`unconfirmed`: a download started, and the approval ended without a receipt"}
+    TenantExports:
+      type: object
+      required: [exports]
+      properties: {exports: {type: array, items: {$ref: "#/components/schemas/TenantExport"}, description: The oldest first}}
+    TenantExportReceipt:
+      type: object
+      required: [sha256]
+      additionalProperties: false
+      properties: {sha256: {type: string, pattern: "^[0-9a-f]{64}$", description: Of the file}}
+    TenantErasures:
+      type: object
+      required: [tenant, export, since, subjects, expired_omitted, linked_missing]
+      properties:
+        tenant: {type: string}
+        export: {type: string}
+        since: {type: string, format: date-time}
+        subjects: {type: array, items: {type: string}}
+        expired_omitted: {type: integer, description: People who are left out because they were erased for the reason `retention`}
+        linked_missing: {type: integer, description: "Subjects that a deleted tenant's log does not name, because their person had more than 33"}
     ErasureBackup:
       type: object
       required: [since]

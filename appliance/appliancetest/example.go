@@ -51,6 +51,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(`{"kind":"shamir","threshold":2,"shares":3}`)
 	case "createTenant":
 		body = JSON(`{"organisation":"x","name":"x"}`)
+	case "confirmTenantExport":
+		body = JSON(map[string]string{"sha256": strings.Repeat("0", 64)})
 	case "createClient":
 		body = JSON(`{"name":"x","roles":["operator"]}`)
 	case "inviteUser", "changeUser":
@@ -265,8 +267,10 @@ func UnknownIDs() map[string]string {
 		"user":    id.New(id.User, now, rand.Reader),
 		"subject": id.New(id.Subject, now, rand.Reader), "entry": id.New(id.Block, now, rand.Reader), "webhook": id.New(id.Webhook, now, rand.Reader),
 		"case": id.New(id.Case, now, rand.Reader), "slot": "document_front", "seq": "0", "seal": "nothing",
-		"held": id.New(id.Subject, now, rand.Reader), "connector": "registry", "standby": id.New(id.Node, now, rand.Reader),
-		"member": id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none", "list": "nothing", "version": id.New(id.List, now, rand.Reader)}
+		"held": id.New(id.Subject, now, rand.Reader), "connector": "registry", "export": id.New(id.Request, now, rand.Reader),
+		"standby": id.New(id.Node, now, rand.Reader),
+		"member":  id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none",
+		"list": "nothing", "version": id.New(id.List, now, rand.Reader)}
 }
 
 // Witness returns a log witness, whose key a policy may pin.

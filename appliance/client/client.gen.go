@@ -202,6 +202,20 @@ func (c *Client) RemoveMember(ctx context.Context, member string) (*api.Cluster,
 	return doJSON[api.Cluster](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "cluster", "members", member}})
 }
 
+// TenantExports calls GET /v1/tenants/{tenant}/exports: The exports of a tenant, also of a deleted one.
+func (c *Client) TenantExports(ctx context.Context, tenant string) (*api.TenantExports, error) {
+	return doJSON[api.TenantExports](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tenants", tenant, "exports"}})
+}
+
+// ConfirmTenantExport calls PUT /v1/tenants/{tenant}/exports/{export}/receipt: Confirm that an export is stored whole, which ends its approval.
+func (c *Client) ConfirmTenantExport(ctx context.Context, tenant, export string, body api.TenantExportReceipt) (*api.TenantExports, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "tenants", tenant, "exports", export, "receipt"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.TenantExports](ctx, c, r)
+}
+
 // Tenants calls GET /v1/tenants: All tenants.
 func (c *Client) Tenants(ctx context.Context) (*api.Tenants, error) {
 	return doJSON[api.Tenants](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tenants"}})

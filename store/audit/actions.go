@@ -225,6 +225,8 @@ const (
 	TenantSuspend Action = "tenant.suspend"
 
 	TenantDeleteFinalise  Action = "tenant.delete.finalise"
+	TenantExport          Action = "tenant.export"
+	TenantExportReceive   Action = "tenant.export.receive"
 	TenantRequest         Action = "tenant.request"
 	TenantRequestApprove  Action = "tenant.request.approve"
 	TenantRequestWithdraw Action = "tenant.request.withdraw"
@@ -436,6 +438,8 @@ var actionDescriptions = []actionDescription{
 	{action: TenantCreate, text: "a tenant was created"},
 	{action: TenantDelete, text: "a tenant was deleted and its key destroyed"},
 	{action: TenantDeleteFinalise, text: "the keys of a deleted tenant were destroyed, and every node has wiped its data", since: 5},
+	{action: TenantExport, text: "the download of a tenant's export began, or failed", since: 5, category: CategoryAccess},
+	{action: TenantExportReceive, text: "the complete export of a tenant was received", since: 5},
 	{action: TenantImport, text: "a tenant was imported from another cluster", since: 5},
 	{action: TenantImportAbandon, text: "an unfinished import of a tenant was abandoned", since: 5},
 	{action: TenantImportBegin, text: "the import of a tenant was started or continued", since: 5},

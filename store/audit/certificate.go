@@ -28,6 +28,14 @@ type Certificate struct {
 	// FormerBackups holds the time of retirement of each backup that was retired with a copy of the keys.
 	// Such copies never expire.
 	FormerBackups []time.Time
+	// Exports lists the exports of the tenant that may hold the subject's data and key. No erasure reaches them.
+	Exports []TenantExportCopy
+}
+
+// TenantExportCopy names an export of a tenant, and the time of the data in its last download.
+type TenantExportCopy struct {
+	ID string
+	At time.Time
 }
 
 // NodeErasure records when a subject's data was erased from a node. At is zero while the erasure is pending.
@@ -70,6 +78,9 @@ func (c *Certificate) Text() string {
 	}
 	for _, at := range c.FormerBackups {
 		fmt.Fprintf(&w, "former-backup %s\n", formatCertificateTime(at))
+	}
+	for _, e := range c.Exports {
+		fmt.Fprintf(&w, "export %s %s\n", e.ID, formatCertificateTime(e.At))
 	}
 	return w.String()
 }
@@ -120,6 +131,10 @@ func (c *Certificate) parseField(name, value, what, at string, two bool) (err er
 		var since time.Time
 		since, err = parseCertificateTime(value)
 		c.FormerBackups = append(c.FormerBackups, since)
+	case "export":
+		e := TenantExportCopy{ID: what}
+		e.At, err = time.Parse(time.RFC3339, at)
+		c.Exports = append(c.Exports, e)
 	case "node", "removed":
 		n := NodeErasure{Node: what}
 		if n.At, err = parseCertificateTime(at); !two {

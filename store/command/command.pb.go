@@ -122,6 +122,7 @@ const (
 	Type_SUSPEND_TENANT          Type = 215 // or resume it
 	Type_REQUEST_TENANT_ACTION   Type = 216 // its export or deletion awaits approval
 	Type_SETTLE_TENANT_REQUEST   Type = 217 // somebody else has approved it, or it is withdrawn
+	Type_RECORD_EXPORT           Type = 220 // a step in the download of a tenant's export
 	Type_ISSUE_LINK              Type = 182 // a new capture link replaces the one before
 	Type_REDEEM_LINK             Type = 183 // a browser takes the ticket
 	Type_CHANGE_TICKET           Type = 184 // the customer's consent and choices
@@ -239,6 +240,7 @@ var (
 		215: "SUSPEND_TENANT",
 		216: "REQUEST_TENANT_ACTION",
 		217: "SETTLE_TENANT_REQUEST",
+		220: "RECORD_EXPORT",
 		182: "ISSUE_LINK",
 		183: "REDEEM_LINK",
 		184: "CHANGE_TICKET",
@@ -353,6 +355,7 @@ var (
 		"SUSPEND_TENANT":          215,
 		"REQUEST_TENANT_ACTION":   216,
 		"SETTLE_TENANT_REQUEST":   217,
+		"RECORD_EXPORT":           220,
 		"ISSUE_LINK":              182,
 		"REDEEM_LINK":             183,
 		"CHANGE_TICKET":           184,
@@ -5981,6 +5984,237 @@ func (x *TenantRequest) GetChecked() string {
 	return ""
 }
 
+// RecordExport has one of start, failure and received.
+type RecordExport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tenant        string                 `protobuf:"bytes,1,opt,name=tenant,proto3" json:"tenant,omitempty"`
+	Export        string                 `protobuf:"bytes,2,opt,name=export,proto3" json:"export,omitempty"` // id of the approved request
+	Start         *ExportPoint           `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`
+	Failure       string                 `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`   // why the node gave up
+	Received      []byte                 `protobuf:"bytes,5,opt,name=received,proto3" json:"received,omitempty"` // SHA-256 of the file that the administrator has stored
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordExport) Reset() {
+	*x = RecordExport{}
+	mi := &file_command_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordExport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordExport) ProtoMessage() {}
+
+func (x *RecordExport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
+func (*RecordExport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *RecordExport) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+func (x *RecordExport) GetExport() string {
+	if x != nil {
+		return x.Export
+	}
+	return ""
+}
+
+func (x *RecordExport) GetStart() *ExportPoint {
+	if x != nil {
+		return x.Start
+	}
+	return nil
+}
+
+func (x *RecordExport) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *RecordExport) GetReceived() []byte {
+	if x != nil {
+		return x.Received
+	}
+	return nil
+}
+
+// ExportPoint locates the copy of the state from which an export is written.
+type ExportPoint struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	TimeNs        int64                  `protobuf:"varint,2,opt,name=time_ns,json=timeNs,proto3" json:"time_ns,omitempty"` // the state's clock
+	Epoch         uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	LogSize       uint64                 `protobuf:"varint,4,opt,name=log_size,json=logSize,proto3" json:"log_size,omitempty"` // of the tenant's audit log in that epoch
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportPoint) Reset() {
+	*x = ExportPoint{}
+	mi := &file_command_proto_msgTypes[87]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportPoint) ProtoMessage() {}
+
+func (x *ExportPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[87]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
+func (*ExportPoint) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{87}
+}
+
+func (x *ExportPoint) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ExportPoint) GetTimeNs() int64 {
+	if x != nil {
+		return x.TimeNs
+	}
+	return 0
+}
+
+func (x *ExportPoint) GetEpoch() uint64 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *ExportPoint) GetLogSize() uint64 {
+	if x != nil {
+		return x.LogSize
+	}
+	return 0
+}
+
+// TenantExport records that a tenant's data may have left the cluster. Each download is written from a new copy of the state.
+type TenantExport struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	First         *ExportPoint           `protobuf:"bytes,2,opt,name=first,proto3" json:"first,omitempty"`
+	Last          *ExportPoint           `protobuf:"bytes,3,opt,name=last,proto3" json:"last,omitempty"`
+	Failure       string                 `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"` // of the last download
+	ReceivedNs    int64                  `protobuf:"varint,5,opt,name=received_ns,json=receivedNs,proto3" json:"received_ns,omitempty"`
+	Sha256        []byte                 `protobuf:"bytes,6,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TenantExport) Reset() {
+	*x = TenantExport{}
+	mi := &file_command_proto_msgTypes[88]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TenantExport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TenantExport) ProtoMessage() {}
+
+func (x *TenantExport) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[88]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
+func (*TenantExport) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *TenantExport) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *TenantExport) GetFirst() *ExportPoint {
+	if x != nil {
+		return x.First
+	}
+	return nil
+}
+
+func (x *TenantExport) GetLast() *ExportPoint {
+	if x != nil {
+		return x.Last
+	}
+	return nil
+}
+
+func (x *TenantExport) GetFailure() string {
+	if x != nil {
+		return x.Failure
+	}
+	return ""
+}
+
+func (x *TenantExport) GetReceivedNs() int64 {
+	if x != nil {
+		return x.ReceivedNs
+	}
+	return 0
+}
+
+func (x *TenantExport) GetSha256() []byte {
+	if x != nil {
+		return x.Sha256
+	}
+	return nil
+}
+
 // TenantDeletion marks the row of a deleted tenant, and records how far the deletion has come.
 type TenantDeletion struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5998,7 +6232,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6010,7 +6244,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6023,7 +6257,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -6097,7 +6331,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6109,7 +6343,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6122,7 +6356,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -6179,7 +6413,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6191,7 +6425,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6204,7 +6438,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *ImportList) GetList() string {
@@ -6245,7 +6479,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6257,7 +6491,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6270,7 +6504,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *ActivateList) GetList() string {
@@ -6299,7 +6533,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6311,7 +6545,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6324,7 +6558,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *UndoList) GetList() string {
@@ -6364,7 +6598,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6376,7 +6610,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6389,7 +6623,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *RemoveList) GetList() string {
@@ -6421,7 +6655,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6433,7 +6667,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6446,7 +6680,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -6552,7 +6786,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6564,7 +6798,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6577,7 +6811,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -6619,7 +6853,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6631,7 +6865,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6644,7 +6878,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *EntryRef) GetList() string {
@@ -6673,7 +6907,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6685,7 +6919,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6698,7 +6932,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -6749,7 +6983,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6761,7 +6995,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6774,7 +7008,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -6875,7 +7109,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6887,7 +7121,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6900,7 +7134,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -7001,7 +7235,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7013,7 +7247,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7026,7 +7260,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -7076,7 +7310,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7088,7 +7322,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7101,7 +7335,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *AlertCount) GetList() string {
@@ -7144,7 +7378,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7156,7 +7390,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7169,7 +7403,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -7219,7 +7453,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7231,7 +7465,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7244,7 +7478,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -7330,7 +7564,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7342,7 +7576,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7355,7 +7589,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -7398,7 +7632,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7410,7 +7644,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7423,7 +7657,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -7463,7 +7697,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7475,7 +7709,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7488,7 +7722,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -7507,7 +7741,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7519,7 +7753,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7532,7 +7766,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -7553,7 +7787,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7565,7 +7799,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7578,7 +7812,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -7612,7 +7846,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7624,7 +7858,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7637,7 +7871,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -7663,7 +7897,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7675,7 +7909,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7688,7 +7922,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -7710,7 +7944,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7722,7 +7956,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7735,7 +7969,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -7779,7 +8013,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7791,7 +8025,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7804,7 +8038,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -7843,7 +8077,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7855,7 +8089,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7868,7 +8102,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -7881,7 +8115,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7893,7 +8127,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7906,7 +8140,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -7929,7 +8163,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7941,7 +8175,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7954,7 +8188,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -8002,7 +8236,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8014,7 +8248,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8027,7 +8261,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -8052,7 +8286,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8064,7 +8298,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8077,7 +8311,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 type Reseal struct {
@@ -8089,7 +8323,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8101,7 +8335,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8114,7 +8348,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -8137,7 +8371,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8149,7 +8383,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8162,7 +8396,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *Resealed) GetTable() string {
@@ -8211,7 +8445,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8223,7 +8457,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8236,7 +8470,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -8316,6 +8550,7 @@ type Tenant struct {
 	Tariff           *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                                  // set by the state
 	SuspendedNs      int64                  `protobuf:"varint,178,opt,name=suspended_ns,json=suspendedNs,proto3" json:"suspended_ns,omitempty"`                   // 0: it is not suspended; set by the state
 	Requests         []*TenantRequest       `protobuf:"bytes,179,rep,name=requests,proto3" json:"requests,omitempty"`                                             // at most one for each action; set by the state
+	Exports          []*TenantExport        `protobuf:"bytes,185,rep,name=exports,proto3" json:"exports,omitempty"`                                               // the oldest first; set by the state
 	Deletion         *TenantDeletion        `protobuf:"bytes,180,opt,name=deletion,proto3" json:"deletion,omitempty"`                                             // the row is a tombstone; set by the state
 	TokenIssuer      *TokenIssuer           `protobuf:"bytes,200,opt,name=token_issuer,json=tokenIssuer,proto3" json:"token_issuer,omitempty"`                    // set by the state
 	TokenIssuerSetBy []*Issuer              `protobuf:"bytes,201,rep,name=token_issuer_set_by,json=tokenIssuerSetBy,proto3" json:"token_issuer_set_by,omitempty"` // set by the state
@@ -8327,7 +8562,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8339,7 +8574,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8352,7 +8587,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Tenant) GetId() string {
@@ -8439,6 +8674,13 @@ func (x *Tenant) GetRequests() []*TenantRequest {
 	return nil
 }
 
+func (x *Tenant) GetExports() []*TenantExport {
+	if x != nil {
+		return x.Exports
+	}
+	return nil
+}
+
 func (x *Tenant) GetDeletion() *TenantDeletion {
 	if x != nil {
 		return x.Deletion
@@ -8497,7 +8739,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8509,7 +8751,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8522,7 +8764,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Client) GetId() string {
@@ -8634,7 +8876,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8646,7 +8888,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8659,7 +8901,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Issuer) GetId() string {
@@ -8700,7 +8942,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8712,7 +8954,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8725,7 +8967,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Subject) GetId() string {
@@ -8852,7 +9094,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8864,7 +9106,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8877,7 +9119,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -8948,7 +9190,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8960,7 +9202,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8973,7 +9215,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Shards) GetTenant() string {
@@ -9008,7 +9250,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9020,7 +9262,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9033,7 +9275,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Wiped) GetNode() string {
@@ -9061,7 +9303,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9073,7 +9315,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9086,7 +9328,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -9129,7 +9371,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9141,7 +9383,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9154,7 +9396,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Ticket) GetLink() string {
@@ -9231,7 +9473,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9243,7 +9485,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9256,7 +9498,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -9291,7 +9533,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9303,7 +9545,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9316,7 +9558,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -9353,7 +9595,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9365,7 +9607,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9378,7 +9620,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -9425,7 +9667,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9437,7 +9679,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9450,7 +9692,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -9511,7 +9753,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9523,7 +9765,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9536,7 +9778,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *Session) GetId() string {
@@ -9861,7 +10103,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9873,7 +10115,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9886,7 +10128,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *Evidence) GetId() string {
@@ -9992,7 +10234,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10004,7 +10246,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10017,7 +10259,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *Result) GetSession() string {
@@ -10064,7 +10306,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10076,7 +10318,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10089,7 +10331,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Template) GetSession() string {
@@ -10161,7 +10403,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10173,7 +10415,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10186,7 +10428,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -10227,7 +10469,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10239,7 +10481,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10252,7 +10494,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -10290,7 +10532,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10302,7 +10544,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10315,7 +10557,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -10394,7 +10636,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10406,7 +10648,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10419,7 +10661,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -10463,7 +10705,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10475,7 +10717,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10488,7 +10730,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -10537,7 +10779,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10549,7 +10791,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10562,7 +10804,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Embedding) GetModel() string {
@@ -10595,7 +10837,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10607,7 +10849,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10620,7 +10862,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *ModelPack) GetName() string {
@@ -10683,7 +10925,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10695,7 +10937,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10708,7 +10950,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -10743,7 +10985,7 @@ type ChangeModels struct {
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10755,7 +10997,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10768,7 +11010,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -10842,7 +11084,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10854,7 +11096,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10867,7 +11109,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -10925,7 +11167,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10937,7 +11179,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10950,7 +11192,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -11001,7 +11243,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11013,7 +11255,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11026,7 +11268,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -11120,7 +11362,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11132,7 +11374,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11145,7 +11387,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -11193,7 +11435,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11205,7 +11447,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11218,7 +11460,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *TrialCount) GetName() string {
@@ -11250,7 +11492,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11262,7 +11504,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11275,7 +11517,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Trial) GetPair() string {
@@ -11335,7 +11577,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11347,7 +11589,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11360,7 +11602,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *Enrolment) GetList() string {
@@ -11421,7 +11663,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11433,7 +11675,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11446,7 +11688,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *Blocked) GetId() string {
@@ -11512,7 +11754,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11524,7 +11766,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11537,7 +11779,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -11599,7 +11841,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11611,7 +11853,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11624,7 +11866,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -11681,7 +11923,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11693,7 +11935,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11706,7 +11948,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -11745,7 +11987,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11757,7 +11999,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11770,7 +12012,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -11820,7 +12062,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11832,7 +12074,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11845,7 +12087,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -11876,7 +12118,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11888,7 +12130,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11901,7 +12143,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Invitation) GetId() string {
@@ -11961,7 +12203,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11973,7 +12215,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11986,7 +12228,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Member) GetId() string {
@@ -12093,7 +12335,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12105,7 +12347,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12118,7 +12360,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Location) GetNode() string {
@@ -12170,7 +12412,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12182,7 +12424,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12195,7 +12437,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Webhook) GetId() string {
@@ -12284,7 +12526,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12296,7 +12538,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12309,7 +12551,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -12329,7 +12571,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12341,7 +12583,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12354,7 +12596,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -12397,7 +12639,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12409,7 +12651,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12422,7 +12664,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Notice) GetId() string {
@@ -12552,7 +12794,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12564,7 +12806,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12577,7 +12819,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -12636,7 +12878,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12648,7 +12890,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12661,7 +12903,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -12720,7 +12962,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12732,7 +12974,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12745,7 +12987,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Case) GetTenant() string {
@@ -12897,7 +13139,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12909,7 +13151,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12922,7 +13164,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Step) GetAction() string {
@@ -13027,7 +13269,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13039,7 +13281,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13052,7 +13294,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -13092,7 +13334,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13104,7 +13346,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13117,7 +13359,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *User) GetId() string {
@@ -13232,7 +13474,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13244,7 +13486,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13257,7 +13499,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Login) GetAuthn() string {
@@ -13316,7 +13558,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13328,7 +13570,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13341,7 +13583,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Provider) GetTenant() string {
@@ -13437,7 +13679,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13449,7 +13691,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13462,7 +13704,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -13481,7 +13723,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13493,7 +13735,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13506,7 +13748,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -13534,7 +13776,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13546,7 +13788,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13559,7 +13801,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -13636,7 +13878,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13648,7 +13890,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13661,7 +13903,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *Group) GetName() string {
@@ -13691,7 +13933,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13703,7 +13945,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13716,7 +13958,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -13761,7 +14003,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13773,7 +14015,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13786,7 +14028,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -13838,7 +14080,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13850,7 +14092,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13863,7 +14105,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -13912,7 +14154,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13924,7 +14166,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13937,7 +14179,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -13965,7 +14207,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13977,7 +14219,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13990,7 +14232,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -14019,7 +14261,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14031,7 +14273,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14044,7 +14286,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -14081,7 +14323,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14093,7 +14335,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14106,7 +14348,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -14153,7 +14395,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14165,7 +14407,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14178,7 +14420,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *Standby) GetId() string {
@@ -14239,7 +14481,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14251,7 +14493,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14264,7 +14506,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -14285,7 +14527,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14297,7 +14539,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14310,7 +14552,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -14345,7 +14587,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14357,7 +14599,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14370,7 +14612,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -14404,7 +14646,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14416,7 +14658,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14429,7 +14671,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -14458,7 +14700,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14470,7 +14712,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14483,7 +14725,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -14523,7 +14765,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14535,7 +14777,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14548,7 +14790,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *Backup) GetTarget() string {
@@ -14612,7 +14854,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14624,7 +14866,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14637,7 +14879,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -14663,7 +14905,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14675,7 +14917,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14688,7 +14930,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -14710,7 +14952,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14722,7 +14964,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14735,7 +14977,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -14772,7 +15014,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14784,7 +15026,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14797,7 +15039,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -14837,7 +15079,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14849,7 +15091,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14862,7 +15104,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -14923,7 +15165,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14935,7 +15177,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14948,7 +15190,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -14967,7 +15209,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14979,7 +15221,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14992,7 +15234,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -15018,7 +15260,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15030,7 +15272,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15043,7 +15285,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Hold) GetTenant() string {
@@ -15106,7 +15348,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15118,7 +15360,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15131,7 +15373,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -15178,7 +15420,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15190,7 +15432,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15203,7 +15445,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *Policy) GetTenant() string {
@@ -15310,7 +15552,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15322,7 +15564,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15335,7 +15577,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Connector) GetName() string {
@@ -15377,7 +15619,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15389,7 +15631,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15402,7 +15644,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -15431,7 +15673,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15443,7 +15685,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15456,7 +15698,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -15498,7 +15740,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15510,7 +15752,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15523,7 +15765,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -15604,7 +15846,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15616,7 +15858,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15629,7 +15871,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -15688,7 +15930,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15700,7 +15942,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15713,7 +15955,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -15765,7 +16007,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15777,7 +16019,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15790,7 +16032,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Quota) GetTenant() string {
@@ -15841,7 +16083,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15853,7 +16095,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15866,7 +16108,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -15917,7 +16159,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15929,7 +16171,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15942,7 +16184,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *List) GetTenant() string {
@@ -16033,7 +16275,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16045,7 +16287,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16058,7 +16300,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -16086,7 +16328,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16098,7 +16340,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16111,7 +16353,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -16145,7 +16387,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16157,7 +16399,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16170,7 +16412,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -16247,7 +16489,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16259,7 +16501,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16272,7 +16514,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Raised) GetSession() string {
@@ -16348,7 +16590,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16360,7 +16602,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16373,7 +16615,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -16415,7 +16657,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16427,7 +16669,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16440,7 +16682,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ListVersion) GetId() string {
@@ -16616,7 +16858,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16628,7 +16870,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16641,7 +16883,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ListFile) GetName() string {
@@ -16691,7 +16933,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16703,7 +16945,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16716,7 +16958,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -17281,7 +17523,26 @@ const file_command_proto_rawDesc = "" +
 	"approvedNs\x12\x19\n" +
 	"\buntil_ns\x18\t \x01(\x03R\auntilNs\x12\x18\n" +
 	"\achecked\x18\n" +
-	" \x01(\tR\achecked\"\x97\x02\n" +
+	" \x01(\tR\achecked\"\xaa\x01\n" +
+	"\fRecordExport\x12\x16\n" +
+	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x16\n" +
+	"\x06export\x18\x02 \x01(\tR\x06export\x124\n" +
+	"\x05start\x18\x03 \x01(\v2\x1e.gatehouse.command.ExportPointR\x05start\x12\x18\n" +
+	"\afailure\x18\x04 \x01(\tR\afailure\x12\x1a\n" +
+	"\breceived\x18\x05 \x01(\fR\breceived\"m\n" +
+	"\vExportPoint\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x17\n" +
+	"\atime_ns\x18\x02 \x01(\x03R\x06timeNs\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12\x19\n" +
+	"\blog_size\x18\x04 \x01(\x04R\alogSize\"\xdb\x01\n" +
+	"\fTenantExport\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x124\n" +
+	"\x05first\x18\x02 \x01(\v2\x1e.gatehouse.command.ExportPointR\x05first\x122\n" +
+	"\x04last\x18\x03 \x01(\v2\x1e.gatehouse.command.ExportPointR\x04last\x12\x18\n" +
+	"\afailure\x18\x04 \x01(\tR\afailure\x12\x1f\n" +
+	"\vreceived_ns\x18\x05 \x01(\x03R\n" +
+	"receivedNs\x12\x16\n" +
+	"\x06sha256\x18\x06 \x01(\fR\x06sha256\"\x97\x02\n" +
 	"\x0eTenantDeletion\x12\x13\n" +
 	"\x05at_ns\x18\x01 \x01(\x03R\x04atNs\x12;\n" +
 	"\frequested_by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\vrequestedBy\x129\n" +
@@ -17468,7 +17729,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\x95\x06\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\xd1\x06\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -17484,7 +17745,8 @@ const file_command_proto_rawDesc = "" +
 	"connectors\x121\n" +
 	"\x06tariff\x18] \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\x12\"\n" +
 	"\fsuspended_ns\x18\xb2\x01 \x01(\x03R\vsuspendedNs\x12=\n" +
-	"\brequests\x18\xb3\x01 \x03(\v2 .gatehouse.command.TenantRequestR\brequests\x12>\n" +
+	"\brequests\x18\xb3\x01 \x03(\v2 .gatehouse.command.TenantRequestR\brequests\x12:\n" +
+	"\aexports\x18\xb9\x01 \x03(\v2\x1f.gatehouse.command.TenantExportR\aexports\x12>\n" +
 	"\bdeletion\x18\xb4\x01 \x01(\v2!.gatehouse.command.TenantDeletionR\bdeletion\x12B\n" +
 	"\ftoken_issuer\x18\xc8\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\vtokenIssuer\x12I\n" +
 	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
@@ -18253,7 +18515,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xce\"\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xfc\"\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -18368,7 +18630,8 @@ const file_command_proto_rawDesc = "" +
 	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12.\n" +
 	"\x0eSUSPEND_TENANT\x10\xd7\x01\x1a\x19\x88\xb5\x18\x05\x92\xb5\x18\rSuspendTenant\x98\xb5\x18\x01\x12;\n" +
 	"\x15REQUEST_TENANT_ACTION\x10\xd8\x01\x1a\x1f\x88\xb5\x18\x05\x92\xb5\x18\x13RequestTenantAction\x98\xb5\x18\x01\x12;\n" +
-	"\x15SETTLE_TENANT_REQUEST\x10\xd9\x01\x1a\x1f\x88\xb5\x18\x05\x92\xb5\x18\x13SettleTenantRequest\x98\xb5\x18\x01\x12\"\n" +
+	"\x15SETTLE_TENANT_REQUEST\x10\xd9\x01\x1a\x1f\x88\xb5\x18\x05\x92\xb5\x18\x13SettleTenantRequest\x98\xb5\x18\x01\x12,\n" +
+	"\rRECORD_EXPORT\x10\xdc\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\fRecordExport\x98\xb5\x18\x01\x12\"\n" +
 	"\n" +
 	"ISSUE_LINK\x10\xb6\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tIssueLink\x12$\n" +
 	"\vREDEEM_LINK\x10\xb7\x01\x1a\x12\x88\xb5\x18\x05\x92\xb5\x18\n" +
@@ -18411,7 +18674,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 223)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 226)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -18500,330 +18763,337 @@ var file_command_proto_goTypes = []any{
 	(*RequestTenantAction)(nil),           // 84: gatehouse.command.RequestTenantAction
 	(*SettleTenantRequest)(nil),           // 85: gatehouse.command.SettleTenantRequest
 	(*TenantRequest)(nil),                 // 86: gatehouse.command.TenantRequest
-	(*TenantDeletion)(nil),                // 87: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 88: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 89: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 90: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 91: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 92: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 93: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 94: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 95: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 96: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 97: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 98: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 99: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 100: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 101: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 102: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 103: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 104: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 105: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 106: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 107: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 108: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 109: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 110: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 111: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 112: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 113: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 114: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 115: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 116: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 117: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 118: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 119: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 120: gatehouse.command.Tenant
-	(*Client)(nil),                        // 121: gatehouse.command.Client
-	(*Issuer)(nil),                        // 122: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 123: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 124: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 125: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 126: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 127: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 128: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 129: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 130: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 131: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 132: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 133: gatehouse.command.Session
-	(*Evidence)(nil),                      // 134: gatehouse.command.Evidence
-	(*Result)(nil),                        // 135: gatehouse.command.Result
-	(*Template)(nil),                      // 136: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 137: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 138: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 139: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 140: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 141: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 142: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 143: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 144: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 145: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 146: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 147: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 148: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 149: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 150: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 151: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 152: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 153: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 154: gatehouse.command.Replay
-	(*Head)(nil),                          // 155: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 156: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 157: gatehouse.command.Authority
-	(*Ring)(nil),                          // 158: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 159: gatehouse.command.Invitation
-	(*Member)(nil),                        // 160: gatehouse.command.Member
-	(*Location)(nil),                      // 161: gatehouse.command.Location
-	(*Webhook)(nil),                       // 162: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 163: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 164: gatehouse.command.Secret
-	(*Notice)(nil),                        // 165: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 166: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 167: gatehouse.command.Triage
-	(*Case)(nil),                          // 168: gatehouse.command.Case
-	(*Step)(nil),                          // 169: gatehouse.command.Step
-	(*Desk)(nil),                          // 170: gatehouse.command.Desk
-	(*User)(nil),                          // 171: gatehouse.command.User
-	(*Login)(nil),                         // 172: gatehouse.command.Login
-	(*Provider)(nil),                      // 173: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 174: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 175: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 176: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 177: gatehouse.command.Group
-	(*SetTier)(nil),                       // 178: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 179: gatehouse.command.Tier
-	(*TierTarget)(nil),                    // 180: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 181: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 182: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 183: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 184: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 185: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 186: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 187: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 188: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 189: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 190: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 191: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 192: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 193: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 194: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 195: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 196: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 197: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 198: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 199: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 200: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 201: gatehouse.command.Policy
-	(*Connector)(nil),                     // 202: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 203: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 204: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 205: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 206: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 207: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 208: gatehouse.command.Quota
-	(*Usage)(nil),                         // 209: gatehouse.command.Usage
-	(*List)(nil),                          // 210: gatehouse.command.List
-	(*ListContent)(nil),                   // 211: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 212: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 213: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 214: gatehouse.command.Raised
-	(*Identity)(nil),                      // 215: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 216: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 217: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 218: gatehouse.command.Judgement
-	nil,                                   // 219: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 220: gatehouse.command.Event.FactsEntry
-	nil,                                   // 221: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 222: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 223: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 224: google.protobuf.EnumValueOptions
+	(*RecordExport)(nil),                  // 87: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 88: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 89: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 90: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 91: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 92: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 93: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 94: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 95: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 96: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 97: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 98: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 99: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 100: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 101: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 102: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 103: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 104: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 105: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 106: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 107: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 108: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 109: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 110: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 111: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 112: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 113: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 114: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 115: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 116: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 117: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 118: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 119: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 120: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 121: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 122: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 123: gatehouse.command.Tenant
+	(*Client)(nil),                        // 124: gatehouse.command.Client
+	(*Issuer)(nil),                        // 125: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 126: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 127: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 128: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 129: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 130: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 131: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 132: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 133: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 134: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 135: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 136: gatehouse.command.Session
+	(*Evidence)(nil),                      // 137: gatehouse.command.Evidence
+	(*Result)(nil),                        // 138: gatehouse.command.Result
+	(*Template)(nil),                      // 139: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 140: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 141: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 142: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 143: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 144: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 145: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 146: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 147: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 148: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 149: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 150: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 151: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 152: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 153: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 154: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 155: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 156: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 157: gatehouse.command.Replay
+	(*Head)(nil),                          // 158: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 159: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 160: gatehouse.command.Authority
+	(*Ring)(nil),                          // 161: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 162: gatehouse.command.Invitation
+	(*Member)(nil),                        // 163: gatehouse.command.Member
+	(*Location)(nil),                      // 164: gatehouse.command.Location
+	(*Webhook)(nil),                       // 165: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 166: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 167: gatehouse.command.Secret
+	(*Notice)(nil),                        // 168: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 169: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 170: gatehouse.command.Triage
+	(*Case)(nil),                          // 171: gatehouse.command.Case
+	(*Step)(nil),                          // 172: gatehouse.command.Step
+	(*Desk)(nil),                          // 173: gatehouse.command.Desk
+	(*User)(nil),                          // 174: gatehouse.command.User
+	(*Login)(nil),                         // 175: gatehouse.command.Login
+	(*Provider)(nil),                      // 176: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 177: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 178: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 179: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 180: gatehouse.command.Group
+	(*SetTier)(nil),                       // 181: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 182: gatehouse.command.Tier
+	(*TierTarget)(nil),                    // 183: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 184: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 185: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 186: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 187: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 188: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 189: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 190: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 191: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 192: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 193: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 194: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 195: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 196: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 197: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 198: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 199: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 200: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 201: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 202: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 203: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 204: gatehouse.command.Policy
+	(*Connector)(nil),                     // 205: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 206: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 207: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 208: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 209: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 210: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 211: gatehouse.command.Quota
+	(*Usage)(nil),                         // 212: gatehouse.command.Usage
+	(*List)(nil),                          // 213: gatehouse.command.List
+	(*ListContent)(nil),                   // 214: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 215: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 216: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 217: gatehouse.command.Raised
+	(*Identity)(nil),                      // 218: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 219: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 220: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 221: gatehouse.command.Judgement
+	nil,                                   // 222: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 223: gatehouse.command.Event.FactsEntry
+	nil,                                   // 224: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 225: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 226: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 227: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	219, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	220, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	143, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	120, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	121, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	120, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	121, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	222, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	223, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	146, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	123, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	124, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	123, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	124, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
 	10,  // 11: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	120, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	123, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	2,   // 13: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
 	15,  // 14: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	121, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	133, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	123, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	134, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	124, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	136, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	126, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	137, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	134, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	221, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	135, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	136, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	167, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	137, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	224, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	138, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	139, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	170, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	32,  // 25: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	93,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	95,  // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	222, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	96,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	98,  // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	225, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	161, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	95,  // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	164, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	98,  // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	167, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	93,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	223, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	170, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	96,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	226, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	153, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	123, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	136, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	156, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	157, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	156, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	126, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	139, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	159, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	160, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	56,  // 43: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	158, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	159, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	160, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	161, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	162, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	161, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	162, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	163, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	164, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	165, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	68,  // 49: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	171, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	172, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	174, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	175, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	173, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	201, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	208, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	176, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	204, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	211, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	123, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	126, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	2,   // 59: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	88,  // 60: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	91,  // 60: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
 	86,  // 61: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
 	2,   // 62: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
 	2,   // 63: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	2,   // 64: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 65: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	216, // 66: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	123, // 67: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	212, // 68: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 69: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	93,  // 70: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	218, // 71: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	214, // 72: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	214, // 73: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	167, // 74: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	99,  // 75: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	100, // 76: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	99,  // 77: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	214, // 78: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	32,  // 79: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	167, // 80: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	104, // 81: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	32,  // 82: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	167, // 83: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	123, // 84: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	214, // 85: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	124, // 86: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	108, // 87: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	114, // 88: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	118, // 89: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	154, // 90: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 91: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	203, // 92: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	88,  // 93: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	86,  // 94: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	87,  // 95: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	176, // 96: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	122, // 97: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	81,  // 98: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	81,  // 99: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	20,  // 100: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	122, // 101: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	122, // 102: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	125, // 103: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	126, // 104: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	127, // 105: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	127, // 106: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	134, // 107: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	128, // 108: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 109: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	142, // 110: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	138, // 111: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	142, // 112: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	141, // 113: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	141, // 114: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	143, // 115: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	143, // 116: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 117: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	143, // 118: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	143, // 119: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	146, // 120: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	147, // 121: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	150, // 122: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	150, // 123: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	150, // 124: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 125: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	161, // 126: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	164, // 127: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	162, // 128: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	167, // 129: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 130: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	169, // 131: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	134, // 132: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	169, // 133: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 134: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	161, // 135: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	122, // 136: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	177, // 137: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	176, // 138: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	121, // 139: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	177, // 140: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	180, // 141: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	180, // 142: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	185, // 143: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	191, // 144: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	192, // 145: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	194, // 146: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	194, // 147: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	194, // 148: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 149: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 150: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	199, // 151: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 152: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 153: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	163, // 154: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	202, // 155: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	164, // 156: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 157: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 158: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	207, // 159: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	206, // 160: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 161: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	216, // 162: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	216, // 163: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	216, // 164: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	213, // 165: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	212, // 166: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	207, // 167: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	211, // 168: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	167, // 169: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	217, // 170: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 171: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 172: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	212, // 173: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 174: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	207, // 175: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	224, // 176: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	224, // 177: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	224, // 178: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	179, // [179:179] is the sub-list for method output_type
-	179, // [179:179] is the sub-list for method input_type
-	179, // [179:179] is the sub-list for extension type_name
-	176, // [176:179] is the sub-list for extension extendee
-	0,   // [0:176] is the sub-list for field type_name
+	88,  // 64: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	88,  // 65: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	88,  // 66: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	2,   // 67: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 68: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	219, // 69: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	126, // 70: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	215, // 71: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 72: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	96,  // 73: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	221, // 74: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	217, // 75: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	217, // 76: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	170, // 77: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	102, // 78: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	103, // 79: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	102, // 80: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	217, // 81: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	32,  // 82: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	170, // 83: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	107, // 84: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	32,  // 85: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	170, // 86: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	126, // 87: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	217, // 88: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	127, // 89: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	111, // 90: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	117, // 91: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	121, // 92: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	157, // 93: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 94: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	206, // 95: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	91,  // 96: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	86,  // 97: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	89,  // 98: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	90,  // 99: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	179, // 100: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	125, // 101: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	81,  // 102: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	81,  // 103: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	20,  // 104: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	125, // 105: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	125, // 106: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	128, // 107: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	129, // 108: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	130, // 109: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	130, // 110: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	137, // 111: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	131, // 112: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 113: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	145, // 114: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	141, // 115: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	145, // 116: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	144, // 117: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	144, // 118: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	146, // 119: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	146, // 120: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 121: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	146, // 122: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	146, // 123: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	149, // 124: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	150, // 125: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	153, // 126: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	153, // 127: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	153, // 128: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 129: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	164, // 130: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	167, // 131: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	165, // 132: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	170, // 133: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 134: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	172, // 135: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	137, // 136: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	172, // 137: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 138: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	164, // 139: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	125, // 140: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	180, // 141: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	179, // 142: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	124, // 143: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	180, // 144: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	183, // 145: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	183, // 146: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	188, // 147: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	194, // 148: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	195, // 149: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	197, // 150: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	197, // 151: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	197, // 152: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 153: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 154: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	202, // 155: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 156: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 157: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	166, // 158: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	205, // 159: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	167, // 160: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 161: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 162: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	210, // 163: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	209, // 164: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 165: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	219, // 166: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	219, // 167: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	219, // 168: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	216, // 169: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	215, // 170: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	210, // 171: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	214, // 172: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	170, // 173: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	220, // 174: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 175: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 176: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	215, // 177: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 178: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	210, // 179: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	227, // 180: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	227, // 181: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	227, // 182: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	183, // [183:183] is the sub-list for method output_type
+	183, // [183:183] is the sub-list for method input_type
+	183, // [183:183] is the sub-list for extension type_name
+	180, // [180:183] is the sub-list for extension extendee
+	0,   // [0:180] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -18838,7 +19108,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   223,
+			NumMessages:   226,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

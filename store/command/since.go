@@ -106,6 +106,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Tenant.tariff":                5,
 	"Tenant.suspended_ns":          5,
 	"Tenant.requests":              5,
+	"Tenant.exports":               5,
 	"Tenant.deletion":              5,
 	"Tenant.token_issuer":          5,
 	"Tenant.token_issuer_set_by":   5,

@@ -258,6 +258,8 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.requestTenantAction(p)
 	case *command.SettleTenantRequest:
 		return a.settleTenantRequest(p)
+	case *command.RecordExport:
+		return a.recordExport(p)
 	case *command.ProposeTrust:
 		return a.proposeTrust(p)
 	case *command.SettleTrust:

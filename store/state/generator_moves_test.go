@@ -44,6 +44,7 @@ func (g *generator) moves(n int) {
 		{1, g.suspensionMove},
 		{1, g.tokenMove},
 		{1, g.standbyMove},
+		{1, g.exportMove},
 		{2, g.presenceMove},
 		{3, g.kindMove},
 		{3, g.tierMove},

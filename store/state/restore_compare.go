@@ -97,6 +97,9 @@ func (h *restoreMerger) reportCluster() error {
 		if then != nil && !proto.Equal(then.Tariff, now.Tariff) {
 			h.report.add(tenantKept, now.Id, "tariff", "The tariff is the newest one.")
 		}
+		if then != nil && !proto.Equal(&command.Tenant{Exports: then.Exports}, &command.Tenant{Exports: now.Exports}) {
+			h.report.add(tenantKept, now.Id, "exports", "Later exports stay on record: their files still exist.")
+		}
 		if then != nil && then.SameCreatorNs != now.SameCreatorNs {
 			h.report.add(tenantKept, now.Id, "", "The warning about a later four-eyes approval by two credentials with one creator stays.")
 		}

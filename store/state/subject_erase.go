@@ -50,6 +50,7 @@ func (a *applier) erasePerson(u *command.Subject, e *command.Event) error {
 	}
 	if a.linked > 0 {
 		addFact(e, "linked", strconv.Itoa(a.linked))
+		a.nameLinkedSubjects(u, e)
 	}
 	return nil
 }

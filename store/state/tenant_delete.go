@@ -83,7 +83,8 @@ func (a *applier) buryTenant(t *command.Tenant, d *command.TenantDeletion) error
 	a.del(quotas, key(t.Id))     // it reserves workers
 	a.answer.Id = t.Id           // notifies the galleries on all nodes
 	return a.store(tenants, key(t.Id),
-		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d, Imported: t.Imported})
+		&command.Tenant{Id: t.Id, Name: t.Name, CreatedNs: t.CreatedNs, Test: t.Test, SuspendedNs: t.SuspendedNs, Deletion: d,
+			Imported: t.Imported, Exports: t.Exports})
 }
 
 // isTenantDeleted reports whether a tenant's row is a tombstone. The next use of a damaged row reports the damage.

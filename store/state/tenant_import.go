@@ -226,7 +226,7 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 		return err
 	}
 	from := t.Imported
-	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests) > 0 ||
+	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests)+len(t.Exports) > 0 ||
 		from == nil || len(from.Logs) > MaxImportedLogs || !bytes.Equal(is.Digest, p.Digest) {
 		return refuse(Malformed)
 	}

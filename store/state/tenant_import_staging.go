@@ -148,7 +148,7 @@ func (g *Staging) setTenant(k, v []byte) error {
 			}
 		}
 	}
-	t.Key, t.SuspendedNs, t.Requests, t.Imported = nil, 0, nil, &command.TenantOrigin{Logs: g.Logs}
+	t.Key, t.SuspendedNs, t.Requests, t.Exports, t.Imported = nil, 0, nil, nil, &command.TenantOrigin{Logs: g.Logs}
 	if err := checkImportedMessage(g.Tenant, t.ProtoReflect()); err != nil {
 		return notImportable("the tenant's row is refused because %v", err)
 	}

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"slices"
 	"strings"
 
 	"golang.org/x/mod/sumdb/note"
@@ -22,7 +23,7 @@ import (
 // hashes of the blobs, the audit logs against their checkpoints, and the trailer's signature. It does not
 // interpret rows.
 //
-// The public keys come from the file itself. To know who made a file, compare SignedBy with a trusted key.
+// The public keys come from the file itself. To know who made a file, call RequireSigner with a trusted key.
 type Reader struct {
 	Manifest Manifest
 	Secrets  *keys.TenantSecrets
@@ -35,6 +36,7 @@ type Reader struct {
 	tar      *tar.Reader
 	progress *progress
 	tally    tally
+	signer   string // the key that must be among SignedBy, if any
 
 	chunk []byte      // what is left of the current member of rows or leaves
 	blob  *blobReader // the last item, if that was a blob
@@ -98,6 +100,9 @@ func (r *Reader) Next() (item Item, err error) {
 	}
 	return item, nil
 }
+
+// RequireSigner makes the file valid only if this public key has signed its trailer.
+func (r *Reader) RequireSigner(vkey string) { r.signer = vkey }
 
 // Verify reads the rest of the file and returns nil if all of it is valid.
 func (r *Reader) Verify() error {
@@ -230,6 +235,9 @@ func (r *Reader) readTrailer() error {
 	signedBy, err := verifyTrailer(&r.Manifest, s, signed)
 	if err != nil {
 		return err
+	}
+	if r.signer != "" && !slices.Contains(signedBy, r.signer) {
+		return damaged("the required key has not signed it")
 	}
 	const endOfArchive = 2 * 512
 	rest, err := io.ReadAll(io.LimitReader(r.source, 2*endOfArchive))

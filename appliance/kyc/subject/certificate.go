@@ -67,6 +67,9 @@ func (c *Certificate) fill(v *state.View, tenant string, disks []state.DataDirRe
 	if err != nil {
 		return err
 	}
+	if err := c.addExports(v, tenant, u); err != nil {
+		return err
+	}
 	if u.ErasedNs == 0 {
 		return problem.New(problem.NotFound, "the person was not erased").WithAdvice("erase the person first")
 	}

@@ -247,6 +247,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		case "cosignAudit":
 			w := appliancetest.Witness(t)
 			have["witness"], have["checkpoint"] = w.Vkey(), all.Cosigned(t, w, "tenant")
+		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // they need an approved export: TestExportATenant
+			continue
 		case "claimNextCase":
 			doubtful(t, n.Home, 1)
 		case "cancelSession":

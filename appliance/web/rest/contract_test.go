@@ -140,6 +140,7 @@ func TestExamples(t *testing.T) {
 	send(branch, "recordConsent", begun).Want(t, 200)
 	send(admin, "addSlot", nil).Want(t, 201)
 	admin.Do(t, "POST", "/v1/seal/hsm/reset", nil).Want(t, 200)
+	send(admin, "confirmTenantExport", map[string]string{"tenant": tenant, "export": "req_none"}).Refused(t, "not-found")
 	send(admin, "rebuildGallery", nil).Want(t, 202)
 	for _, id := range []string{"trySettings", "changeSettings", "undoSettings", "tryRules", "changeRules", "undoRules"} {
 		send(admin, id, nil).Want(t, 200)

@@ -476,6 +476,18 @@ type ServerInterface interface {
 	// CreateTenant Create a tenant with its first administrator
 	// (POST /v1/tenants)
 	CreateTenant(w http.ResponseWriter, r *http.Request, params CreateTenantParams)
+	// ListTenantErasures The people who were erased since an export
+	// (GET /v1/tenants/{tenant}/erasures)
+	ListTenantErasures(w http.ResponseWriter, r *http.Request, tenant TenantID, params ListTenantErasuresParams)
+	// ListTenantExports The exports of a tenant, also of a deleted one
+	// (GET /v1/tenants/{tenant}/exports)
+	ListTenantExports(w http.ResponseWriter, r *http.Request, tenant TenantID)
+	// DownloadTenantExport Download everything of a tenant, once its export is approved
+	// (GET /v1/tenants/{tenant}/exports/{export})
+	DownloadTenantExport(w http.ResponseWriter, r *http.Request, tenant TenantID, export ExportID, params DownloadTenantExportParams)
+	// ConfirmTenantExport Confirm that an export is stored whole, which ends its approval
+	// (PUT /v1/tenants/{tenant}/exports/{export}/receipt)
+	ConfirmTenantExport(w http.ResponseWriter, r *http.Request, tenant TenantID, export ExportID)
 	// SetQuota Limit what a tenant may use, or reserve workers for it
 	// (PUT /v1/tenants/{tenant}/quota)
 	SetQuota(w http.ResponseWriter, r *http.Request, tenant TenantID)
@@ -6209,6 +6221,173 @@ func (siw *ServerInterfaceWrapper) CreateTenant(w http.ResponseWriter, r *http.R
 	handler.ServeHTTP(w, r)
 }
 
+// ListTenantErasures operation middleware
+func (siw *ServerInterfaceWrapper) ListTenantErasures(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "tenant" -------------
+	var tenant TenantID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "tenant", r.PathValue("tenant"), &tenant, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "tenant", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListTenantErasuresParams
+
+	// ------------- Optional query parameter "export" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "export", r.URL.Query(), &params.Export, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "export"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "export", Err: err})
+		}
+		return
+	}
+
+	// ------------- Optional query parameter "expired" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "expired", r.URL.Query(), &params.Expired, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "expired"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "expired", Err: err})
+		}
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ListTenantErasures(w, r, tenant, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ListTenantExports operation middleware
+func (siw *ServerInterfaceWrapper) ListTenantExports(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "tenant" -------------
+	var tenant TenantID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "tenant", r.PathValue("tenant"), &tenant, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "tenant", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ListTenantExports(w, r, tenant)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// DownloadTenantExport operation middleware
+func (siw *ServerInterfaceWrapper) DownloadTenantExport(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "tenant" -------------
+	var tenant TenantID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "tenant", r.PathValue("tenant"), &tenant, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "tenant", Err: err})
+		return
+	}
+
+	// ------------- Path parameter "export" -------------
+	var export ExportID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "export", r.PathValue("export"), &export, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "export", Err: err})
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params DownloadTenantExportParams
+
+	// ------------- Optional query parameter "skip_lost" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "skip_lost", r.URL.Query(), &params.SkipLost, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		var requiredError *runtime.RequiredParameterError
+		if errors.As(err, &requiredError) {
+			siw.ErrorHandlerFunc(w, r, &RequiredParamError{ParamName: "skip_lost"})
+		} else {
+			siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "skip_lost", Err: err})
+		}
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.DownloadTenantExport(w, r, tenant, export, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ConfirmTenantExport operation middleware
+func (siw *ServerInterfaceWrapper) ConfirmTenantExport(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "tenant" -------------
+	var tenant TenantID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "tenant", r.PathValue("tenant"), &tenant, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "tenant", Err: err})
+		return
+	}
+
+	// ------------- Path parameter "export" -------------
+	var export ExportID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "export", r.PathValue("export"), &export, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "export", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ConfirmTenantExport(w, r, tenant, export)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // SetQuota operation middleware
 func (siw *ServerInterfaceWrapper) SetQuota(w http.ResponseWriter, r *http.Request) {
 
@@ -7285,6 +7464,10 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenant-imports/{tenant}", wrapper.ImportTenant)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants", wrapper.ListTenants)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants", wrapper.CreateTenant)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants/{tenant}/erasures", wrapper.ListTenantErasures)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants/{tenant}/exports", wrapper.ListTenantExports)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants/{tenant}/exports/{export}", wrapper.DownloadTenantExport)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/exports/{export}/receipt", wrapper.ConfirmTenantExport)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/quota", wrapper.SetQuota)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/tier", wrapper.DisableTier)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tier", wrapper.GetTier)

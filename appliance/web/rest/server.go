@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
+	"gatehouse/appliance/ops/tenantexport"
 	"gatehouse/appliance/ops/tenantimport"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
@@ -78,6 +79,8 @@ type Config struct {
 	Proposer *proposal.Proposer
 	// Reporting produces the KYC reports and the evidence for an audit.
 	Reporting *reporting.Service
+	// TenantExports writes the exports of whole tenants.
+	TenantExports *tenantexport.Service
 	// CaptureEndpoint returns the base of this node's capture links, and the certificate chain that it serves there.
 	CaptureEndpoint func() (base string, chain [][]byte, err error)
 	// AcceptSpecimens is set if the node approves specimen documents in every tenant.

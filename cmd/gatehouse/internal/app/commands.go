@@ -41,7 +41,7 @@ func (a *app) groups() []group {
 		{"Calls to your own systems", slices.Concat(kyc.WebhookCommands(), kyc.ConnectorCommands())},
 		{"Reports and audit log", slices.Concat([]cli.Command{kyc.StatisticsCommand(), admin.TariffCommand()},
 			kyc.ReportFileCommands(), audit.AuditCommands())},
-		{"Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand()},
+		{"Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand()}, admin.TenantExportCommands(),
 			admin.TenantCommands(), admin.TenantImportCommands(),
 			admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands())},
 		{"Monitoring and support", []cli.Command{diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(), diagnostics.SupportCommand()}},

@@ -89,6 +89,7 @@ func describeCertificate(k *api.ErasureCertificate) string {
 			cli.WriteField(&w, "delete", "the former backup"+where+", not written since "+cli.FormatTime(b.Since)+": its copies of the keys never expire")
 		}
 	}
+	describeExportCopies(&w, k.Note)
 	return w.String()
 }
 

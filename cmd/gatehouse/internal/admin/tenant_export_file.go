@@ -1,0 +1,267 @@
+package admin
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/hex"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"gatehouse/appliance/offline/unpack"
+	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/id"
+	"gatehouse/store/tenantfile"
+)
+
+func exportKeygenCommand() cli.Command {
+	return cli.Command{
+		Name: "tenant keygen", Plain: true, Args: "--out FILE", Summary: "create the key with which a tenant's export is received",
+		Manual: `
+Run this where the export will be opened. The secret key is written to --out with mode
+0600, and the public key to FILE.pub. Existing files are not overwritten. Give FILE.pub to
+the platform administrators over a tamper-proof channel. Whoever has the secret key and
+the export can read all of the tenant's data, and nobody can without the key.
+
+The keys are those of the program age, and age-keygen creates equivalent ones.
+
+Example:
+  gatehouse tenant keygen --out receiver.key`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			out := fs.String("out", "", "write the secret key to this `FILE`, and the public key to FILE.pub")
+			postQuantum := fs.Bool("post-quantum", false, "create an ML-KEM-768 and X25519 key, which needs age 1.3 or later")
+			return func(_ context.Context, c *cli.Call, args []string) error {
+				if len(args) > 0 || *out == "" {
+					return fmt.Errorf("%w: requires --out FILE", cli.ErrUsage)
+				}
+				made, err := writeExportKey(*out, *postQuantum)
+				if err == nil {
+					cli.Show(c, made, func(k *exportKey) string {
+						return fmt.Sprintf("%s: the secret key; do not share it\n%s: the public key, for 'gatehouse tenant export --to'\n\n  %s\n",
+							cli.OneLine(k.File), cli.OneLine(k.PublicFile), k.Public)
+					})
+				}
+				return err
+			}
+		},
+	}
+}
+
+// exportKey is the output of 'tenant keygen'. It contains no secret.
+type exportKey struct {
+	File       string `json:"file"`
+	PublicFile string `json:"public_file"`
+	Public     string `json:"public"`
+}
+
+func writeExportKey(name string, postQuantum bool) (*exportKey, error) {
+	secret, public, err := tenantfile.GenerateIdentity(postQuantum)
+	made := &exportKey{name, name + ".pub", public}
+	if err := cmp.Or(err, cli.CheckNotExist(made.File), cli.CheckNotExist(made.PublicFile)); err != nil {
+		return nil, err
+	}
+	f, err := cli.NewPrivateFile(name, false)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Discard()
+	if err := f.Commit(secret); err != nil {
+		return nil, err
+	}
+	return made, cli.WriteFileAtomic(made.PublicFile, []byte(public+"\n"))
+}
+
+func inspectExportCommand() cli.Command {
+	return cli.Command{
+		Name: "tenant inspect", Plain: true, Args: "FILE --identity FILE", Summary: "verify a tenant's export and show what it holds",
+		Manual: `
+Reads the whole export, without a cluster. It checks that nothing is cut off or changed,
+that the audit logs match their checkpoints, and that the source has signed the content.
+
+The file names its own signing key, and anybody can encrypt to your public key. To know
+who wrote it, pass the key of the tenant's audit log ('audit key') as --signed-by, or
+compare the file's SHA-256 with the one that the source cluster lists.
+
+Example:
+  gatehouse tenant inspect bank.tar.age --identity receiver.key`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			source := defineExportSource(fs)
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				return source.read(ctx, c, args, func(r *tenantfile.Reader) error {
+					if err := r.Verify(); err != nil {
+						return err
+					}
+					cli.Show(c, newExportReport(r), (*exportReport).describe)
+					return nil
+				})
+			}
+		},
+	}
+}
+
+// exportReport is the output of 'tenant inspect'.
+type exportReport struct {
+	Manifest     tenantfile.Manifest `json:"manifest"`
+	Digest       string              `json:"digest"`
+	SignedBy     []string            `json:"signed_by"`
+	Files        int64               `json:"files"`
+	FileBytes    int64               `json:"file_bytes"`
+	FilesDeleted int64               `json:"files_deleted"`
+}
+
+func newExportReport(r *tenantfile.Reader) *exportReport {
+	s := r.Summary
+	files := r.Manifest.Rows(tenantfile.BlobsTable) - s.DeletedBlobs
+	return &exportReport{r.Manifest, hex.EncodeToString(s.Digest[:]), r.SignedBy, files, s.BlobBytes, s.DeletedBlobs}
+}
+
+func (x *exportReport) describe() string {
+	var w strings.Builder
+	m := &x.Manifest
+	w.WriteString("The export is complete and intact.\n")
+	cli.WriteField(&w, "tenant", m.Tenant+"  "+cli.OneLine(m.Name))
+	cli.WriteField(&w, "export", m.ID)
+	cli.WriteField(&w, "source", fmt.Sprintf("cluster %s, release %s, entry %d", m.Cluster, cli.OneLine(m.Release), m.Index))
+	cli.WriteField(&w, "data of", cli.FormatTime(time.Unix(0, m.TimeNs)))
+	cli.WriteField(&w, "subjects", fmt.Sprint(m.Rows(tenantfile.SubjectsTable)))
+	cli.WriteField(&w, "sessions", fmt.Sprint(m.Rows("sessions")))
+	cli.WriteField(&w, "files", fmt.Sprintf("%d, with %d bytes", x.Files, x.FileBytes))
+	if x.FilesDeleted > 0 {
+		cli.WriteField(&w, "left out", fmt.Sprintf("%d files, which were deleted during the export or were lost", x.FilesDeleted))
+	}
+	for _, l := range m.Logs {
+		cli.WriteField(&w, "audit log", fmt.Sprintf("%s, %d events", l.Origin, l.Size))
+	}
+	cli.WriteField(&w, "digest", x.Digest)
+	for _, key := range x.SignedBy {
+		cli.WriteField(&w, "signed by", cli.OneLine(key))
+	}
+	return w.String()
+}
+
+func unpackExportCommand() cli.Command {
+	return cli.Command{
+		Name: "tenant unpack", Plain: true, Args: "FILE --identity FILE --out DIR", Summary: "turn a tenant's export into JSON files and pictures",
+		Manual: `
+Decrypts an export, without a cluster, into a folder for each person, with the sessions,
+results, cases and pictures. It also writes the settings, the screening lists and the
+audit logs. Passwords and the secrets of webhooks and connectors are left out.
+
+The output is personal data without encryption, which no erasure reaches. Only you can
+read it. DIR must not exist, and appears only once the whole export is verified.
+
+Example:
+  gatehouse tenant unpack bank.tar.age --identity receiver.key --out bank`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			source := defineExportSource(fs)
+			out := fs.String("out", "", "create this `DIR`")
+			subject := fs.String("subject", "", "write only the folder of the subject with this `ID`")
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if *out == "" || *subject != "" && id.Check(id.Subject, *subject) != nil {
+					return fmt.Errorf("%w: requires --out DIR, and --subject must be an id that begins with sub_", cli.ErrUsage)
+				}
+				if _, err := os.Lstat(*out); err == nil {
+					return &cli.InputError{File: *out, Err: errors.New("it already exists; name a folder that does not")}
+				}
+				return source.read(ctx, c, args, func(r *tenantfile.Reader) error {
+					done, err := unpack.Unpack(r, *out, *subject)
+					if err != nil {
+						return err
+					}
+					cli.Show(c, done, func(d *unpack.Result) string {
+						return fmt.Sprintf("%s: %s, %s, %s, %s\n", cli.OneLine(*out), cli.Plural(d.Subjects, "subject"), cli.Plural(d.Sessions, "session"),
+							cli.Plural(d.Files, "file"), cli.Plural(d.Events, "audit event"))
+					})
+					if done.Unreadable > 0 {
+						c.Warn(fmt.Sprintf("values or files that cannot be decrypted: %d; %s names them", done.Unreadable, unpack.UnreadableFile))
+						c.Exit = cli.ExitFailure
+					}
+					return nil
+				})
+			}
+		},
+	}
+}
+
+// exportSource holds the flags that open an export.
+type exportSource struct{ identity, signedBy string }
+
+func defineExportSource(fs *flag.FlagSet) *exportSource {
+	s := &exportSource{}
+	fs.StringVar(&s.identity, "identity", "", "decrypt with the secret key in this `FILE`")
+	fs.StringVar(&s.signedBy, "signed-by", "", "refuse the export unless this `KEY` of the tenant's audit log has signed it")
+	return s
+}
+
+// maxIdentitySize limits an identity file, which may hold several keys.
+const maxIdentitySize = 1 << 20
+
+// read calls do with a reader of the export that args names, and reports a bad file as refused input.
+func (s *exportSource) read(ctx context.Context, c *cli.Call, args []string, do func(*tenantfile.Reader) error) error {
+	if len(args) != 1 || s.identity == "" {
+		return fmt.Errorf("%w: requires the export's FILE and --identity FILE", cli.ErrUsage)
+	}
+	identity, err := cli.ReadSmall(s.identity, maxIdentitySize)
+	if err != nil {
+		return err
+	}
+	defer clear(identity)
+	f, err := os.Open(args[0])
+	if err != nil {
+		return &cli.InputError{File: args[0], Err: fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))}
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return err
+	}
+	r, err := s.open(&watchedReader{ctx: ctx, r: f, size: info.Size(), show: c.Progress("MiB")}, identity)
+	if err != nil {
+		return &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)}
+	}
+	defer r.Secrets.Clear()
+	err = do(r)
+	if errors.Is(err, tenantfile.ErrIncomplete) || errors.Is(err, tenantfile.ErrDamaged) || errors.Is(err, unpack.ErrNoSubject) {
+		return &cli.InputError{File: args[0], Err: err}
+	}
+	return err
+}
+
+func (s *exportSource) open(file io.Reader, identity []byte) (*tenantfile.Reader, error) {
+	plain, err := tenantfile.Decrypt(file, bytes.NewReader(identity))
+	if err != nil {
+		return nil, err
+	}
+	r, err := tenantfile.NewReader(plain)
+	if key := strings.TrimSpace(s.signedBy); err == nil && key != "" {
+		if !slices.Contains(r.Manifest.Keys, key) {
+			return nil, errors.New("the export is not signed with the key of --signed-by; check that this is the current key of the tenant's audit log")
+		}
+		r.RequireSigner(key)
+	}
+	return r, err
+}
+
+// watchedReader reports the progress of reading a file, and stops when its context ends.
+type watchedReader struct {
+	ctx        context.Context
+	r          io.Reader
+	done, size int64
+	show       func(done, total int)
+}
+
+func (w *watchedReader) Read(p []byte) (int, error) {
+	if err := w.ctx.Err(); err != nil {
+		return 0, err
+	}
+	n, err := w.r.Read(p)
+	w.done += int64(n)
+	w.show(int(w.done>>20), int(w.size>>20))
+	return n, err
+}

@@ -1,0 +1,97 @@
+package state
+
+import (
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"gatehouse/store/command"
+)
+
+// Read calls read with a view of the snapshot. It holds no lock, so it may take long. read must not use the State, whose
+// Close and Replace hold the lock while they wait for the snapshot.
+func (c *Snapshot) Read(read func(*View) error) (err error) {
+	defer recoverAsDamage(&err)()
+	rows, err := newRows(c.tx)
+	if err != nil {
+		return err
+	}
+	return read(&View{rows, c.Index})
+}
+
+// ExportedRow is a row of a tenant. Its bytes are valid only during the call that receives it.
+type ExportedRow struct {
+	Table      string
+	Key, Value []byte
+	Subject    *command.Subject // the decoded value, for a subject that is not erased
+}
+
+// exportOrder returns the tables whose rows are exported. Subjects and sessions come early, so that a reader knows the
+// owner of every later row. The audit logs are exported as events, from which their rows follow.
+func exportOrder() []table {
+	all := []table{tenants, subjects, sessions}
+	for _, t := range tenantTables() {
+		if !slices.Contains(all, t) && t != heads && t != leaves && t != hashes {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// ExportRows calls do for all rows of a tenant, by table and key. It reads some tables in full, so it belongs in the view
+// of a Snapshot.
+func (v *View) ExportRows(tenant string, do func(ExportedRow) error) (err error) {
+	for _, t := range exportOrder() {
+		scanTenantRows(v, t, tenant, nil, func(k, value []byte, own bool) bool {
+			if !own {
+				return true
+			}
+			row := ExportedRow{Table: t.name(), Key: k, Value: value}
+			if t == subjects {
+				u := &command.Subject{}
+				if err = proto.Unmarshal(value, u); err != nil {
+					err = corruptRowError(t, k, err)
+					return false
+				}
+				if u.ErasedNs == 0 {
+					row.Subject = u
+				}
+			}
+			err = do(row)
+			return err == nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ExportedLog is one of a tenant's audit logs.
+type ExportedLog struct {
+	LogHead
+	Name string // for State.Log
+	Row  string // as in the keys of rows
+}
+
+// ExportedLogs returns the tenant's audit logs that have events, the oldest first, including imported ones.
+func (v *View) ExportedLogs(tenant string) (all []ExportedLog, err error) {
+	t, err := v.Tenant(tenant)
+	if err != nil {
+		return nil, err
+	}
+	names := importedLogNames(t)
+	for epoch := uint64(1); epoch < v.Epoch(); epoch++ {
+		names = append(names, EpochLogName(tenant, epoch))
+	}
+	for _, name := range append(names, tenant) {
+		head, err := v.Head(name)
+		if err != nil {
+			return nil, err
+		}
+		if head.Size > 0 {
+			all = append(all, ExportedLog{head, name, resolveLogRow(v, name)})
+		}
+	}
+	return all, nil
+}
