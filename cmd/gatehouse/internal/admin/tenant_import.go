@@ -2,14 +2,12 @@ package admin
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"gatehouse/appliance/api"
@@ -29,20 +27,19 @@ file decrypts it here and is not sent. The tenant arrives suspended, with the id
 and users that it had; 'tenant resume' lets it work.
 
 Anyone who knows your public key can encrypt a file to it. --signed-by refuses an export
-that the source cluster did not sign. It names a file with the output of 'audit key' or
-'audit trust' for the tenant in that cluster.
+that the source cluster did not sign. Give it what 'audit key' prints for the tenant there.
 
 If the import is interrupted, run the same command again. 'tenant import-abandon' deletes
 what it has added instead.
 
 Example:
-  gatehouse tenant import second-bank.age --identity receiver.key --signed-by source.policy`,
+  gatehouse tenant import bank.tar.age --identity receiver.key --name "Second Bank"`,
 			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-				var f importFlags
-				fs.StringVar(&f.identity, "identity", "", "decrypt the export with the secret key in this `FILE`")
-				fs.StringVar(&f.name, "name", "", "give the tenant this `NAME` instead of the one that it had")
-				fs.StringVar(&f.signedBy, "signed-by", "", "require the signature of a key in this `FILE`")
-				return f.run
+				source := defineExportSource(fs)
+				name := fs.String("name", "", "give the tenant this `NAME` instead of the one that it had")
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					return importTenant(ctx, c, args, source, *name)
+				}
 			},
 		},
 		{
@@ -103,55 +100,54 @@ func abandonImport(ctx context.Context, c *cli.Call, args []string) error {
 		func(a *abandoned) string { return "the import of " + cli.OneLine(a.Tenant) + " is abandoned\n" })
 }
 
-// maxKeyFile limits an identity file and a trust policy.
-const maxKeyFile = 1 << 20
-
-type importFlags struct{ identity, name, signedBy string }
-
-func (f *importFlags) run(ctx context.Context, c *cli.Call, args []string) (err error) {
-	if err := cli.CheckArgs(args, "FILE"); err != nil {
-		return err
-	}
-	if f.identity == "" {
-		return fmt.Errorf("%w: requires --identity FILE", cli.ErrUsage)
-	}
-	var trusted []byte
-	if f.signedBy != "" {
-		if trusted, err = cli.ReadSmall(f.signedBy, maxKeyFile); err != nil {
+// importTenant reads the export twice, to verify it and to send it, because its plaintext must never be stored.
+func importTenant(ctx context.Context, c *cli.Call, args []string, source *exportSource, name string) error {
+	var tenant, signer string
+	err := source.read(ctx, c, args, func(r *tenantfile.Reader) error {
+		if _, err := c.Node.Client(); err != nil { // before a read that may take hours
 			return err
 		}
-	}
-	x := &encryptedExport{ctx: ctx, progress: c.Progress("MiB verified")}
-	if x.identity, err = cli.ReadSmall(f.identity, maxKeyFile); err != nil {
-		return err
-	}
-	defer clear(x.identity)
-	node, err := c.Node.Client()
+		if err := r.Verify(); err != nil {
+			return err
+		}
+		tenant, signer = r.Manifest.Tenant, r.SignedBy[0]
+		return nil
+	})
 	if err != nil {
 		return err
 	}
-	if x.file, err = os.Open(args[0]); err != nil {
+	if source.signedBy == "" {
+		c.Warn("without --signed-by it is not checked who made the export; it is signed by " + signer)
+	}
+	identity, err := cli.ReadSmall(source.identity, maxIdentitySize)
+	if err != nil {
+		return err
+	}
+	defer clear(identity)
+	f, err := os.Open(args[0])
+	if err != nil {
 		return &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)}
 	}
-	defer x.file.Close()
-	verified, size, err := x.verify()
-	isTrusted := func(key string) bool { return slices.Contains(strings.Fields(string(trusted)), key) }
-	if err == nil && f.signedBy != "" && !slices.ContainsFunc(verified.SignedBy, isTrusted) {
-		err = fmt.Errorf("it is not signed by a key in %s: do not import it unless the source cluster confirms the key %s", f.signedBy, verified.SignedBy[0])
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil || !info.Mode().IsRegular() {
+		return &cli.InputError{File: args[0], Err: errors.New("the export must be a regular file, because it is read twice")}
 	}
-	if err != nil {
-		return cmp.Or[error](ctx.Err(), &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)})
+	open := func() io.Reader {
+		file := &watchedReader{ctx: ctx, r: io.NewSectionReader(f, 0, info.Size()), size: info.Size(), show: c.Progress("MiB sent")}
+		plain, err := tenantfile.Decrypt(file, bytes.NewReader(identity))
+		if err != nil {
+			return failingReader{&cli.InputError{File: args[0], Err: err}}
+		}
+		return plain
 	}
-	if f.signedBy == "" {
-		c.Warn("without --signed-by it is not checked who made the export; it is signed by " + verified.SignedBy[0])
-	}
-	x.progress = c.Progress("MiB sent")
-	out, err := node.ImportTenant(ctx, verified.Manifest.Tenant, f.name, size, func() io.Reader { return x.open() })
-	if err == nil {
-		cli.Show(c, out, describeImported)
-	}
-	return err
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantImported, error) { return n.ImportTenant(ctx, tenant, name, open) }, describeImported)
 }
+
+// failingReader stands for a stream that could not be opened.
+type failingReader struct{ err error }
+
+func (r failingReader) Read([]byte) (int, error) { return 0, r.err }
 
 func describeImported(t *api.TenantImported) string {
 	var w strings.Builder
@@ -165,58 +161,4 @@ func describeImported(t *api.TenantImported) string {
 	fmt.Fprintf(&w, "The tenant is suspended. Apply the erasures since the export ('gatehouse tenant erasures' in the source, 'gatehouse tenant "+
 		"apply-erasures' here), then run: gatehouse tenant resume %s\n", cli.OneLine(t.Tenant))
 	return w.String()
-}
-
-// encryptedExport is a file that can be decrypted several times, because its plaintext must never be stored.
-type encryptedExport struct {
-	ctx      context.Context
-	file     *os.File
-	size     int64
-	identity []byte
-	progress func(done, total int)
-}
-
-// verify reads the whole file, and returns the size of its plaintext.
-func (x *encryptedExport) verify() (*tenantfile.Reader, int64, error) {
-	info, err := x.file.Stat()
-	if err != nil {
-		return nil, 0, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, 0, errors.New("the export must be a regular file, because it is read twice")
-	}
-	x.size = info.Size()
-	plain := x.open()
-	r, err := tenantfile.NewReader(plain)
-	if err != nil {
-		return nil, 0, err
-	}
-	r.Secrets.Clear()
-	err = r.Verify()
-	return r, plain.read, err
-}
-
-// open returns the plaintext from its start. Its Read reports why the file cannot be decrypted.
-func (x *encryptedExport) open() *exportStream {
-	s := &exportStream{export: x, progress: x.progress}
-	s.plain, s.err = tenantfile.Decrypt(io.NewSectionReader(x.file, 0, x.size), bytes.NewReader(x.identity))
-	return s
-}
-
-type exportStream struct {
-	export   *encryptedExport
-	progress func(done, total int)
-	plain    io.Reader
-	err      error
-	read     int64
-}
-
-func (s *exportStream) Read(p []byte) (int, error) {
-	if err := cmp.Or(s.err, s.export.ctx.Err()); err != nil {
-		return 0, err
-	}
-	n, err := s.plain.Read(p)
-	s.read += int64(n)
-	s.progress(int(s.read>>20), int(s.export.size>>20))
-	return n, err
 }

@@ -1,0 +1,272 @@
+package appliance_test
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/offline"
+	"gatehouse/appliance/ops/keyrotation"
+	"gatehouse/cluster"
+	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/trust"
+	"gatehouse/store/command"
+	"gatehouse/store/tenantfile"
+	"gatehouse/store/testwait"
+)
+
+// movingTenant is a tenant that has used every feature, and what its API has shown before its export.
+type movingTenant struct {
+	id      string
+	staff   *appliancetest.Client // has all roles of a tenant
+	have    map[string]string     // ids, by the names that they have in paths
+	shown   map[string]string     // responses by path
+	bundle  []byte
+	cluster string
+}
+
+func fillTenant(t *testing.T, n *appliancetest.Node) *movingTenant {
+	home, p := n.Tenant(t), appliancetest.Evidence(t)
+	m := &movingTenant{id: home.ID, staff: home.NewKey(t, access.Roles()[1:]...), have: map[string]string{"slot": "selfie", "list": "watch"}}
+	c := m.staff
+	for range 300 { // the target will have fewer entries
+		c.Do(t, "GET", "/v1/audit/events?limit=1", nil).Want(t, 200)
+	}
+	m.have["webhook"] = c.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/"}`)).Want(t, 201).Text(t, "id")
+	version := c.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201).Text(t, "waiting.id")
+	c.Do(t, "POST", "/v1/lists/watch/activate", appliancetest.JSON(map[string]string{"version": version})).Want(t, 200)
+	c.AwaitRescreening(t, "watch")
+	first := c.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
+	second := c.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "another name", p.Document, p.Selfie)).Want(t, 200)
+	m.have["session"], m.have["subject"] = first.Text(t, "id"), first.Text(t, "subject")
+	m.have["case"], m.have["held"] = second.Text(t, "case"), second.Text(t, "subject")
+	m.have["entry"] = c.Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Stranger},
+		appliancetest.Part{Name: "reason", Bytes: []byte("forgery")})).Want(t, 201).Text(t, "id")
+	for _, r := range appliancetest.Routes() {
+		if slices.Contains([]string{"inviteUser", "setProvider", "changeRules", "changeTrust", "setTariff", "setHold", "noteCase", "setRetention",
+			"addConnectorSecret"}, r.Operation) {
+			path, body, headers := appliancetest.Example(t, r, m.have)
+			if a := c.Do(t, r.Method, path, body, headers...); a.Status >= 300 {
+				t.Fatalf("%s: %s", r.Operation, a.Body)
+			}
+		}
+	}
+	m.have["filled"] = c.FilledOf(t, "customer 3")
+	m.have["erased"] = c.Do(t, "GET", "/v1/sessions/"+c.Create(t), nil).Want(t, 200).Text(t, "subject")
+	c.Do(t, "DELETE", "/v1/subjects/"+m.have["erased"]+"?reason=subject_request", nil).Want(t, 200)
+	m.shown = m.read(t, c)
+	m.bundle = c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200).Body
+	m.cluster, _, _ = strings.Cut(string(c.Do(t, "GET", "/v1/audit/key", nil).Want(t, 200).Body), "/")
+	return m
+}
+
+// read returns everything that the API shows of the tenant and that does not depend on the node or the time.
+func (m *movingTenant) read(t *testing.T, c *appliancetest.Client) map[string]string {
+	all, logHead := map[string]string{}, regexp.MustCompile(`"audit":\{"origin":"[^"]*","size":\d+\}`)
+	for _, path := range strings.Fields(`clients users provider connectors rules settings tariff retention trust holds holds/{held} sessions
+		sessions/{session} sessions/{session}/result sessions/{session}/evidence/{slot} sessions/{filled} subjects/{subject} subjects/{erased}
+		subjects/{subject}/screening blocklist blocklist/{entry} cases cases/{case} lists lists/{list}/entries/w-1`) {
+		at := "/v1/" + path
+		for name, id := range m.have {
+			at = strings.Replace(at, "{"+name+"}", id, 1)
+		}
+		all[path] = logHead.ReplaceAllString(string(c.Do(t, "GET", at, nil, "Purpose: review").Want(t, 200).Body), "")
+	}
+	return all
+}
+
+// exportOf has two administrators export a tenant, and returns the decrypted file.
+func exportOf(t *testing.T, n *appliancetest.Node, tenant string) *appliancetest.Body {
+	identity, recipient, err := tenantfile.GenerateIdentity(false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	one, other, at := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin), "/v1/tenants/"+tenant
+	one.Do(t, "POST", at+"/requests", appliancetest.JSON(map[string]any{"action": "export", "recipients": []string{recipient}})).Want(t, 200)
+	var all api.TenantExports
+	one.Do(t, "GET", at+"/exports", nil).Want(t, 200).JSON(t, &all)
+	id := all.Exports[len(all.Exports)-1].Id
+	other.Do(t, "POST", at+"/approval", appliancetest.JSON(map[string]any{"request": id, "approve": true})).Want(t, 200)
+	plain, err := tenantfile.Decrypt(bytes.NewReader(one.Do(t, "GET", at+"/exports/"+id, nil).Want(t, 200).Body), bytes.NewReader(identity))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, err := io.ReadAll(plain)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &appliancetest.Body{Kind: "application/octet-stream", Bytes: b}
+}
+
+// losesAnswers makes a node lose the answer to the first command of each type that carries an import on, as it does when
+// the leader changes.
+func losesAnswers(lost *atomic.Int32) appliancetest.Option {
+	return appliancetest.Opened(func(n *appliance.Node) {
+		n.Agree(func(raft proposal.Cluster) proposal.Cluster {
+			return proposing(func(ctx context.Context, c *command.Command) (*command.Answer, error) {
+				a, err := raft.Propose(ctx, c)
+				if c.Type == command.Type_IMPORT_ROWS && lost.CompareAndSwap(0, 1) || c.Type == command.Type_FINISH_IMPORT && lost.CompareAndSwap(1, 2) {
+					return nil, fmt.Errorf("%w: leadership was lost", cluster.ErrUnavailable)
+				}
+				return a, err
+			})
+		})
+	})
+}
+
+// A tenant moves to a younger cluster of two nodes, loses nothing, works there, and moves on to a third.
+func TestTenantMoves(t *testing.T) {
+	source := appliancetest.Start(t)
+	m := fillTenant(t, source)
+	file, at := exportOf(t, source, m.id), "/v1/tenant-imports/"+m.id
+	source.Home.Admin.Do(t, "PUT", at, file).Refused(t, "exists")
+
+	var lost atomic.Int32
+	target := appliancetest.FoundCluster(t, losesAnswers(&lost), appliancetest.Config(savesSoon), appliancetest.Config(func(c *appliance.Config) {
+		c.Renewals = keyrotation.Schedule{Every: 50 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
+	}))
+	first, follower := target.Nodes[0], target.Join(t, "b")
+	backup := &saved{Node: first, in: first.Appliance(), from: enabled(t, first, t.TempDir(), t.TempDir())}
+	admin, staff := follower.Home.Admin, first.At(m.staff)
+
+	damaged := &appliancetest.Body{Kind: file.Kind, Bytes: bytes.Replace(file.Bytes, []byte(`"session.create"`), []byte(`"session.submit"`), 1)}
+	admin.Do(t, "PUT", at, damaged).Refused(t, "not-an-export")
+	wantImports(t, admin, 0)
+	admin.CutImport(t, m.id, file)
+	wantImports(t, admin, 1)
+	staff.Do(t, "GET", "/v1/sessions", nil).Want(t, 401)
+	rotateAll(t, first)
+	var tenants api.Tenants
+	admin.Do(t, "GET", "/v1/tenants", nil).Want(t, 200).JSON(t, &tenants)
+	admin.Do(t, "PUT", at+"?name="+strings.ReplaceAll(tenants.Tenants[0].Organisation, " ", "+"), file).Refused(t, "exists")
+	if a := admin.Do(t, "PUT", at+"?name=Moved", file).Want(t, 201); a.Text(t, "cluster") != m.cluster || a.Number(t, "sessions") != 4 || lost.Load() != 2 {
+		t.Errorf("%d answers were lost: %s", lost.Load(), a.Body)
+	}
+	wantImports(t, admin, 0)
+	admin.Do(t, "PUT", at+"?name=Again", file).Refused(t, "exists")
+	if left := files(t, filepath.Join(follower.Data, "import")); len(left) > 0 {
+		t.Errorf("left: %v", left)
+	}
+	staff.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request(""))).Refused(t, "tenant-suspended")
+	admin.Do(t, "DELETE", "/v1/tenants/"+m.id+"/suspension", nil).Want(t, 200)
+
+	m.wantSame(t, staff)
+	m.wantAuditTrail(t, staff)
+	rotateAll(t, first)
+	m.wantSame(t, staff)
+	m.goOn(t, staff)
+
+	backup.until(t)
+	data := filepath.Join(t.TempDir(), "restored")
+	restore := offline.RestoreOptions{Source: backup.from, Data: data, Copy: true}
+	if _, err := offline.Restore(t.Context(), restore, time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := offline.Check(t.Context(), data, func(string, int, int) {}); err != nil || len(c.Findings) != 0 {
+		t.Errorf("%+v, %v", c, err)
+	}
+
+	third := appliancetest.Start(t)
+	third.Home.Admin.Do(t, "PUT", at, exportOf(t, first, m.id)).Want(t, 201)
+	m.wantAuditTrail(t, third.At(m.staff))
+}
+
+func wantImports(t *testing.T, admin *appliancetest.Client, want int) {
+	t.Helper()
+	var all api.TenantImports
+	if admin.Do(t, "GET", "/v1/tenant-imports", nil).Want(t, 200).JSON(t, &all); len(all.Imports) != want {
+		t.Fatalf("%+v, want %d", all, want)
+	}
+}
+
+// rotateAll replaces every key of a cluster.
+func rotateAll(t *testing.T, n *appliancetest.Node) {
+	n.Home.Admin.Do(t, "POST", "/v1/keys/rotate", nil).Want(t, 200)
+	var last *appliancetest.Response
+	testwait.Until(t, func() bool {
+		last = n.Home.Admin.Do(t, "GET", "/v1/keys", nil).Want(t, 200)
+		return bytes.Count(last.Body, []byte(`"old":`)) == bytes.Count(last.Body, []byte(`"old":0`))
+	}, func() string { return string(last.Body) })
+}
+
+func (m *movingTenant) wantSame(t *testing.T, c *appliancetest.Client) {
+	t.Helper()
+	for path, body := range m.read(t, c) {
+		if body != m.shown[path] {
+			t.Errorf("%s was\n%.3000s\nand is\n%.3000s", path, m.shown[path], body)
+		}
+	}
+}
+
+// wantAuditTrail checks that the first cluster's log can be searched and exported, and that a bundle made there verifies
+// with this cluster's policy.
+func (m *movingTenant) wantAuditTrail(t *testing.T, c *appliancetest.Client) {
+	t.Helper()
+	query := map[string]string{"cluster": m.cluster, "session": m.have["session"], "action": "decision.make"}
+	if a := c.Do(t, "POST", "/v1/audit/search", appliancetest.JSON(query)).Want(t, 200); a.Number(t, "total") != 1 {
+		t.Errorf("%s", a.Body)
+	}
+	c.Do(t, "GET", "/v1/audit/events?cluster=clu_none", nil).Refused(t, "bad-value")
+	if first := c.Leaves(t, "tenant")[0]; first.Action != "tenant.import" {
+		t.Errorf("the log begins with %+v", first)
+	}
+	policy, err := trust.ParsePolicy(c.Do(t, "GET", "/v1/audit/trust", nil).Want(t, 200).Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	export := func(v any) []byte {
+		return c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(v)).Want(t, 200).Body
+	}
+	for name, b := range map[string][]byte{"old": m.bundle, "imported": export(map[string]any{"cluster": m.cluster}),
+		"part": export(map[string]any{"cluster": m.cluster, "from": 3, "to": 9}), "new": export(`{}`)} {
+		v, err := bundle.Verify(t.Context(), bytes.NewReader(b), bundle.Options{Policy: policy, Now: time.Now(), FirstUse: true})
+		if err != nil || !v.Good {
+			text, _ := json.Marshal(v)
+			t.Errorf("the %s bundle: %s, %v", name, text, err)
+		}
+	}
+}
+
+// goOn does the tenant's work in its new cluster.
+func (m *movingTenant) goOn(t *testing.T, c *appliancetest.Client) {
+	c.Do(t, "POST", "/v1/sessions/"+m.have["filled"]+"/submit?wait=30s", nil).Want(t, 200)
+	if state, rules := outcome(t, c, m.have["filled"]); state != "review" || !slices.Contains(rules, "face.unique.failed") {
+		t.Errorf("a known face under a new name: %s, %v", state, rules)
+	}
+	again := c.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 4711"))).Want(t, 201)
+	if again.Text(t, "subject") != m.have["subject"] {
+		t.Errorf("the customer is somebody new: %s", again.Body)
+	}
+	report := c.Do(t, "GET", "/v1/sessions/"+m.have["session"]+"/report?format=json", nil, "Purpose: review").Want(t, 200)
+	if !bytes.Contains(report.Body, []byte(m.cluster+"/"+m.id)) {
+		t.Errorf("the report lacks the events before the import: %.2000s", report.Body)
+	}
+	c.Do(t, "POST", "/v1/cases/"+m.have["case"]+"/claim", nil).Want(t, 200)
+	c.Do(t, "POST", "/v1/cases/"+m.have["case"]+"/decision", appliancetest.JSON(`{"outcome":"approved","reason":"same_person"}`)).Want(t, 200)
+	c.Do(t, "DELETE", "/v1/subjects/"+m.have["held"]+"?reason=subject_request", nil).Refused(t, "on-hold")
+	c.Do(t, "DELETE", "/v1/holds/"+m.have["held"], nil).Want(t, 200)
+	c.Do(t, "DELETE", "/v1/subjects/"+m.have["subject"]+"?reason=subject_request", nil).Want(t, 200)
+	c.Do(t, "GET", "/v1/sessions/"+m.have["session"]+"/evidence/selfie", nil, "Purpose: review").Refused(t, "subject-erased")
+	for _, subject := range []string{m.have["subject"], m.have["erased"]} {
+		var last *appliancetest.Response
+		testwait.Until(t, func() bool {
+			c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{"to":1}`)).Want(t, 200) // proposes a TICK
+			last = c.Do(t, "GET", "/v1/subjects/"+subject+"/certificate", nil).Want(t, 200)
+			return last.Text(t, "keys_destroyed_at") != ""
+		}, func() string { return string(last.Body) })
+	}
+}

@@ -1,0 +1,47 @@
+package main_test
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/tenantfile"
+)
+
+// This follows the import in docs/operations/tenant-transfer.md.
+func TestImportATenant(t *testing.T) {
+	s, tenant := serve(t), appliancetest.UnfinishedImport
+	run := func(ok bool, want string, args ...string) {
+		t.Helper()
+		if o := s.as(t, "admin", args...); (o.code == 0) != ok || !strings.Contains(o.stdout+o.stderr, want) {
+			t.Fatalf("%v: %+v", args, o)
+		}
+	}
+	secret, recipient, err := tenantfile.GenerateIdentity(false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var export bytes.Buffer
+	w, err := tenantfile.Encrypt(&export, []string{recipient})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = w.Write(appliancetest.EmptyExport(t, tenant).Bytes)
+	file, cut, identity := filepath.Join(s.dir, "bank.tar.age"), filepath.Join(s.dir, "cut.tar.age"), filepath.Join(s.dir, "receiver.key")
+	if err := errors.Join(err, w.Close(), os.WriteFile(file, export.Bytes(), 0o600), os.WriteFile(cut, export.Bytes()[:export.Len()-1], 0o600),
+		os.WriteFile(identity, secret, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	run(false, "cut off", "tenant", "import", cut, "--identity", identity)
+	run(false, "not signed", "tenant", "import", file, "--identity", identity, "--signed-by", "another key")
+	run(true, "no import is unfinished", "tenant", "imports")
+	run(false, "no unfinished import", "tenant", "import-abandon", tenant)
+	run(true, "gatehouse tenant resume "+tenant, "tenant", "import", file, "--identity", identity, "--name", "Second Bank")
+	run(true, "Second Bank", "tenant", "list")
+	run(false, "already has the tenant", "tenant", "import", file, "--identity", identity)
+	s.stop(t)
+}
