@@ -457,14 +457,14 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	if err := n.End(); err != nil {
 		t.Fatal(err)
 	}
-	obstacle := filepath.Join(s.Data, "node.json")
-	if err := os.MkdirAll(filepath.Join(obstacle, "in the way"), 0o700); err != nil {
+	occupied := filepath.Join(s.Data, "node.json")
+	if err := os.MkdirAll(filepath.Join(occupied, "in the way"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	s.approve(t, backup.OldSiteStopped, people[:]...)
 	s.refuses(t, offline.PromoteOptions{}, "continues when the standby is started again")
 	s.stop()
-	if err := os.RemoveAll(obstacle); err != nil {
+	if err := os.RemoveAll(occupied); err != nil {
 		t.Fatal(err)
 	}
 	if r, err := appliance.RunStandby(t.Context(), s.config, func(string) {}); err != nil || r.Epoch != 2 || r.ReadOnly != "" {
