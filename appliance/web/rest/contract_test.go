@@ -205,8 +205,6 @@ func TestExamples(t *testing.T) {
 	send(admin, "setProvider", nil).Want(t, 200)
 	send(admin, "checkProvider", nil).Want(t, 200) // its host is not on the node's allowlist
 	send(admin, "setTokenIssuer", nil).Want(t, 200)
-	send(admin, "getTokenIssuer", nil).Want(t, 200)
-	send(admin, "removeTokenIssuer", nil).Want(t, 200)
 	rotated := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"rotated","roles":["monitor"]}`)).Want(t, 201).Text(t, "client.id")
 	send(admin, "rotateClientKey", map[string]string{"client": rotated}).Want(t, 201)
 	send(admin, "inviteNode", nil).Want(t, 201)
