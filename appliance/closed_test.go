@@ -127,6 +127,8 @@ func audited() (all []access.Route) {
 			continue
 		case "removeStandby": // needs a standby: TestStandbyErases
 			continue
+		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantLife
+			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",

@@ -8,8 +8,10 @@ type Shell struct {
 	Role  string // the user's roles, in words
 	Test  bool   // test tenant: shows no real customers
 	Demo  bool   // the node runs as a demo
-	Brand *Brand // nil if the organisation has set none
-	Menu  []MenuItem
+	// Suspended is set if the tenant is suspended, which hides most pages.
+	Suspended bool
+	Brand     *Brand // nil if the organisation has set none
+	Menu      []MenuItem
 	// Search is true if the user may search for customers.
 	Search bool
 	Done   string // confirmation message for the last action

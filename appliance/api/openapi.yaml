@@ -1182,6 +1182,126 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/suspension:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    put:
+      operationId: suspendTenant
+      x-roles: [platform_admin]
+      x-audit: tenant.suspend
+      x-client: SuspendTenant
+      tags: [administration]
+      summary: Stop a tenant from taking new work
+      description: |
+        The tenant's requests are refused with `tenant-suspended` (403), except those that read its records,
+        erase people, manage holds, retention, users and clients, or read the audit log.
+      responses:
+        "200": {description: Suspended, content: {application/json: {schema: {$ref: "#/components/schemas/Tenant"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: resumeTenant
+      x-roles: [platform_admin]
+      x-audit: tenant.resume
+      x-client: ResumeTenant
+      tags: [administration]
+      summary: End a tenant's suspension
+      description: |
+        It also drops a request to delete the tenant.
+      responses:
+        "200": {description: Resumed, content: {application/json: {schema: {$ref: "#/components/schemas/Tenant"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/requests:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    post:
+      operationId: requestTenantAction
+      x-roles: [platform_admin]
+      x-audit: tenant.request
+      x-client: RequestTenantAction
+      tags: [administration]
+      summary: Request the deletion or the export of a tenant
+      description: |
+        Another platform administrator must approve it within 72 hours. A deletion needs a suspended tenant
+        without legal holds (`on-hold`) and without people under retention (`tenant-in-use`).
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TenantActionRequest"}
+            example: {action: delete}
+      responses:
+        "200": {description: The tenant with the request, content: {application/json: {schema: {$ref: "#/components/schemas/Tenant"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/approval:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    post:
+      operationId: approveTenantAction
+      x-roles: [platform_admin]
+      x-audit: tenant.request.approve
+      x-client: ApproveTenantAction
+      tags: [administration]
+      summary: Approve or withdraw a request to delete or export a tenant
+      description: |
+        An approved deletion takes effect at once, and cannot be undone. If the tenant has retention periods
+        and many erased people, it waits until the cluster has checked them all.
+      parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TenantActionApproval"}
+            example: {request: req_06c2t0e6o1qk5f3b2a1s9d8f7g, approve: true}
+      responses:
+        "200": {description: The tenant afterwards, content: {application/json: {schema: {$ref: "#/components/schemas/Tenant"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/certificate:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    get:
+      operationId: getTenantCertificate
+      x-roles: [platform_admin]
+      x-client: TenantCertificate
+      tags: [administration]
+      summary: What has become of a deleted tenant's data
+      description: |
+        As the certificate of an erasure, with the tenant's id in `subject`. `note` is signed with the keys
+        of the system log.
+      responses:
+        "200": {description: The certificate, content: {application/json: {schema: {$ref: "#/components/schemas/ErasureCertificate"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/tenants/{tenant}/quota:
     parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
     put:
@@ -4476,8 +4596,11 @@ paths:
       tags: [audit]
       summary: The keys of the tenant's log and the system log, as a policy for `gatehouse audit verify --trust`
       description: Compare it with the policy that the bank sent over another channel.
+      parameters:
+        - {name: deleted_tenant, in: query, description: "The log of this deleted tenant instead of your own. Requires the role `platform_admin`", schema: {type: string, maxLength: 64}}
       responses:
         "200": {description: "A policy (docs/spec/audit-bundle.md)", content: {text/plain: {schema: {type: string}}}}
+        "404": {$ref: "#/components/responses/NotFound"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
@@ -5440,10 +5563,41 @@ components:
         organisation: {type: string}
         created_at: {type: string, format: date-time}
         test: {$ref: "#/components/schemas/TenantTest"}
+        suspended_at: {type: string, format: date-time, description: "Absent: the tenant is not suspended"}
+        deleted_at: {type: string, format: date-time}
+        requests: {type: array, items: {$ref: "#/components/schemas/TenantActionStatus"}, description: "The open requests, at most one for each action"}
+    TenantAction: {type: string, enum: [delete, export]}
+    TenantActionRequest:
+      type: object
+      required: [action]
+      additionalProperties: false
+      properties:
+        action: {$ref: "#/components/schemas/TenantAction"}
+        recipients: {type: array, maxItems: 8, items: {type: string, maxLength: 4096}, description: "Of an export: the age public keys to which it is encrypted"}
+    TenantActionApproval:
+      type: object
+      required: [request, approve]
+      additionalProperties: false
+      properties:
+        request: {type: string, maxLength: 64}
+        approve: {type: boolean, description: "`false` withdraws the request"}
+    TenantActionStatus:
+      type: object
+      required: [id, action, requested_by, requested_at, expires_at]
+      properties:
+        id: {type: string}
+        action: {$ref: "#/components/schemas/TenantAction"}
+        recipients: {type: array, items: {type: string}}
+        requested_by: {type: string}
+        requested_at: {type: string, format: date-time}
+        approved_by: {type: string, description: "Absent: it awaits approval"}
+        expires_at: {type: string, format: date-time}
     Tenants:
       type: object
       required: [tenants]
-      properties: {tenants: {type: array, items: {$ref: "#/components/schemas/Tenant"}}}
+      properties:
+        deleted: {type: array, items: {$ref: "#/components/schemas/Tenant"}, description: Tenants of which only the audit log is left}
+        tenants: {type: array, items: {$ref: "#/components/schemas/Tenant"}}
     TenantImported:
       type: object
       required: [tenant, organisation, cluster, exported_at, digest, sessions, files, files_deleted, events]
@@ -7082,6 +7236,7 @@ components:
         before: {type: string, format: date-time, description: "Instead of `to`: events before this time"}
         nonce: {type: string, minLength: 8, maxLength: 128, pattern: "^[A-Za-z0-9_.+/=:-]+$"}
         recipient: {type: string, minLength: 1, maxLength: 4096, description: "Public key created by `gatehouse audit keygen`"}
+        deleted_tenant: {type: string, maxLength: 64, description: "Export the log of this deleted tenant. Requires the role `platform_admin`"}
     CosignRequest:
       type: object
       required: [witness, checkpoint]

@@ -126,6 +126,11 @@ func (c *Client) AuditTrust(ctx context.Context) ([]byte, error) {
 	return c.fetchBody(ctx, newGet("v1", "audit", "trust"), maxKey)
 }
 
+// DeletedTenantTrust is like AuditTrust for the log of a deleted tenant. It requires the role platform_admin.
+func (c *Client) DeletedTenantTrust(ctx context.Context, tenant string) ([]byte, error) {
+	return c.fetchBody(ctx, newGet("v1", "audit", "trust").withQuery("deleted_tenant", tenant), maxKey)
+}
+
 // RotateAuditKey starts signing the logs with a new key, alongside the current one.
 func (c *Client) RotateAuditKey(ctx context.Context) (*api.AuditKeys, error) {
 	return doJSON[api.AuditKeys](ctx, c, newPost("v1", "audit", "keys", "rotate"))

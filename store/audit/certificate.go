@@ -16,7 +16,7 @@ var ErrCertificate = errors.New("invalid erasure certificate")
 type Certificate struct {
 	Log     string // origin of the audit log
 	Size    int64  // log size at issue; a policy uses it to select the valid keys
-	Subject string
+	Subject string // or the id of a deleted tenant
 	Issued  time.Time
 	Erased  time.Time     // when the rows and pictures were deleted and became unreadable
 	Keys    time.Time     // when the subject's keys were destroyed; zero if pending
@@ -65,7 +65,7 @@ func (c *Certificate) Complete() bool {
 // Text returns the text that is signed (see docs/spec/audit-bundle.md).
 func (c *Certificate) Text() string {
 	var w strings.Builder
-	fmt.Fprintf(&w, "%s\nlog %s %d\nsubject %s\nissued %s\nerased %s\nkeys %s\n", certificateTitle, c.Log, c.Size, c.Subject,
+	fmt.Fprintf(&w, "%s\nlog %s %d\n%s %s\nissued %s\nerased %s\nkeys %s\n", certificateTitle, c.Log, c.Size, c.kind(), c.Subject,
 		formatCertificateTime(c.Issued), formatCertificateTime(c.Erased), formatCertificateTime(c.Keys))
 	for _, n := range c.Nodes {
 		fmt.Fprintf(&w, "node %s %s\n", n.Node, formatCertificateTime(n.At))
@@ -83,6 +83,14 @@ func (c *Certificate) Text() string {
 		fmt.Fprintf(&w, "export %s %s\n", e.ID, formatCertificateTime(e.At))
 	}
 	return w.String()
+}
+
+// kind returns the name of the line that says what was erased.
+func (c *Certificate) kind() string {
+	if strings.HasPrefix(c.Subject, "ten_") {
+		return "tenant"
+	}
+	return "subject"
 }
 
 func formatCertificateTime(t time.Time) string {
@@ -117,7 +125,7 @@ func (c *Certificate) parseField(name, value, what, at string, two bool) (err er
 	case "log":
 		c.Log = what
 		c.Size, err = strconv.ParseInt(at, 10, 64)
-	case "subject":
+	case "subject", "tenant":
 		c.Subject = value
 	case "issued":
 		c.Issued, err = parseCertificateTime(value)

@@ -82,6 +82,7 @@ func (s *Store) activateRing(p *keyPage, r *ring) {
 	if p != nil && s.page != nil {
 		s.page.replaceKeys(p)
 		s.ring.Store(r)
+		s.forgetDestroyedTenants(r)
 	}
 }
 

@@ -77,6 +77,9 @@ func (v *View) SealedRows(name string, parts ...string) (keys, rows [][]byte) {
 	}
 	of := key(parts...)
 	v.scan(t, of, nil, func(k, row []byte) bool {
+		if t != meta && isTenantDeleted(v, firstPart(k)) { // it has no key
+			return true
+		}
 		if bytes.Equal(k, of) || len(of) == 0 || len(k) > len(of) && k[len(of)] == 0 {
 			keys, rows = append(keys, bytes.Clone(k)), append(rows, bytes.Clone(row))
 		}

@@ -89,6 +89,8 @@ type Caller struct {
 	Purpose string
 	First   bool   // the request names no API version, so it gets version 1 responses
 	Test    string // purpose of a test tenant (state.SpecimenTenant, state.LoadTestTenant); empty in production
+	// Suspended is set if the caller's tenant is suspended.
+	Suspended bool
 }
 
 // CanAccess reports whether the caller may use the route.

@@ -27,6 +27,7 @@ const (
 	ListUndo     Kind = "list_undo"
 	ModelStep    Kind = "models"
 	Trust        Kind = "trust"
+	TenantAction Kind = "tenant" // the deletion or export of a tenant
 	SecondReview Kind = "second_review"
 	Acceptance   Kind = "acceptance" // of a customer who is a true match, such as a PEP
 	Reversal     Kind = "reversal"   // of a true match
@@ -47,6 +48,9 @@ type Request struct {
 	Models    *command.Models
 	Session   string
 	Reasons   []string // of the session's case
+	// Tenant is the one that TenantAction is about.
+	Tenant       *command.Tenant
+	TenantAction *command.TenantRequest
 }
 
 // Service lists the pending requests. It is safe for concurrent use.
@@ -90,7 +94,8 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 	return found, s.store.State.View(func(v *state.View) error {
 		found.view = v
 		return cmp.Or(found.addPolicy(Rules, "getRules", "approveRules"), found.addPolicy(Settings, "getSettings", "approveSettings"),
-			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(), found.addCases(ctx, allCases))
+			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(),
+			found.addTenantActions(s.store.Now().UnixNano()), found.addCases(ctx, allCases))
 	})
 }
 
@@ -161,6 +166,25 @@ func (c *collector) addModels() error {
 	m, err := c.view.Models()
 	if p := m.GetProposal(); p != nil {
 		c.add(Request{Kind: ModelStep, Models: m}, p.By, p.AtNs, "promoteModels")
+	}
+	return err
+}
+
+func (c *collector) addTenantActions(nowNs int64) error {
+	if !c.may("listTenants") {
+		return nil
+	}
+	all, err := c.view.Tenants()
+	for _, t := range all {
+		open, err := c.view.TenantRequests(t, nowNs)
+		if err != nil {
+			return err
+		}
+		for _, r := range open {
+			if r.ApprovedBy == nil {
+				c.add(Request{Kind: TenantAction, Tenant: t, TenantAction: r}, r.By, r.AtNs, "approveTenantAction")
+			}
+		}
 	}
 	return err
 }

@@ -87,7 +87,13 @@ func (s *Service) verify(ctx context.Context, purpose, secret string) (row *comm
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, "", err
 	}
-	if err := s.store.State.View(func(v *state.View) error { tenant = v.TenantOfSession(session); return nil }); err != nil {
+	suspended := false
+	if err := s.store.State.View(func(v *state.View) error {
+		tenant = v.TenantOfSession(session)
+		t, _ := v.Tenant(tenant) // reading the session reports any error
+		suspended = t.GetSuspendedNs() != 0
+		return nil
+	}); err != nil {
 		return nil, "", err
 	}
 	serial, want := secret[sessionChars:][:serialChars], ""
@@ -101,6 +107,8 @@ func (s *Service) verify(ctx context.Context, purpose, secret string) (row *comm
 		return nil, "", err
 	case subtle.ConstantTimeCompare([]byte(secret), []byte(want)) != 1 || row.Ticket == nil:
 		return nil, "", unknown
+	case suspended:
+		return nil, "", problem.New(problem.TenantSuspended, "the bank takes no verifications at present")
 	}
 	return row, serial, nil
 }

@@ -32,10 +32,18 @@ func (s *Service) Certificate(ctx context.Context, c access.Caller, subject stri
 	if err := id.Check(id.Subject, subject); err != nil {
 		return nil, problem.New(problem.NotFound, "the subject does not exist")
 	}
+	return s.issueCertificate(ctx, c, c.Tenant, subject, func(out *Certificate, v *state.View, disks []state.DataDirRecord) error {
+		return out.fill(v, c.Tenant, disks)
+	})
+}
+
+// issueCertificate has fill complete a certificate, and signs it with the keys of a log.
+func (s *Service) issueCertificate(ctx context.Context, c access.Caller, log, subject string,
+	fill func(*Certificate, *state.View, []state.DataDirRecord) error) (*Certificate, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	head, err := s.store.State.Log(c.Tenant).Head()
+	head, err := s.store.State.Log(log).Head()
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +52,7 @@ func (s *Service) Certificate(ctx context.Context, c access.Caller, subject stri
 		return nil, err
 	}
 	out := &Certificate{Certificate: &audit.Certificate{Log: head.Origin, Size: head.Size, Subject: subject, Issued: s.store.Now().UTC().Truncate(time.Second)}}
-	if err := s.store.State.View(func(v *state.View) error { return out.fill(v, c.Tenant, disks) }); err != nil {
+	if err := s.store.State.View(func(v *state.View) error { return fill(out, v, disks) }); err != nil {
 		return nil, err
 	}
 	if !c.HasRole(access.PlatformAdmin) {
@@ -73,6 +81,11 @@ func (c *Certificate) fill(v *state.View, tenant string, disks []state.DataDirRe
 	if u.ErasedNs == 0 {
 		return problem.New(problem.NotFound, "the person was not erased").WithAdvice("erase the person first")
 	}
+	return c.fillErasure(v, u, disks)
+}
+
+// fillErasure says how far the destruction of an erased subject's keys has come.
+func (c *Certificate) fillErasure(v *state.View, u *command.Subject, disks []state.DataDirRecord) error {
 	c.Erased = truncateToSecond(u.ErasedNs)
 	r, err := v.RotationForErasure(u.ErasedIndex)
 	if errors.Is(err, state.ErrNotFound) || u.ErasedIndex == 0 {

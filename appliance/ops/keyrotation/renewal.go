@@ -144,7 +144,7 @@ func (r *Rotator) runDueRotation(ctx context.Context) (err error) {
 		if err != nil || !renews {
 			return err
 		}
-		if len(owed) == 0 || r.Now().Sub(time.Unix(0, since)) < r.After {
+		if len(owed) == 0 || r.Now().Sub(time.Unix(0, since)) < r.After && !slices.ContainsFunc(owed, isDeletedTenant) {
 			return r.runRotationStep(ctx)
 		}
 		now, err = r.beginRenewal(ctx, owed)
@@ -193,14 +193,15 @@ func (r *Rotator) openTenantKeys(id string) (*keys.Tenant, error) {
 // key-ring, and then makes the state reject older ones. If the leader fails in between, the next leader uses
 // the keys that were added.
 func (r *Rotator) beginRenewal(ctx context.Context, owed []*command.Shards) (*command.Renewal, error) {
-	of, err := r.openShards(owed)
+	live := slices.DeleteFunc(slices.Clone(owed), isDeletedTenant)
+	of, err := r.openShards(live)
 	if err != nil {
 		return nil, err
 	}
 	if err := r.CommitChange(ctx, func() (*keys.RingChange, error) { return r.Keys.PrepareErasureKeyRotation(of) }); err != nil {
 		return nil, err
 	}
-	for i, row := range owed {
+	for i, row := range live {
 		for j, shard := range row.Shards {
 			if row.Epochs[j], err = of[i].Tenant.Epoch(shard); err != nil {
 				return nil, err
@@ -228,7 +229,11 @@ func erasureKeyEvent(action audit.Action, rows []*command.Shards) *command.Event
 func (r *Rotator) finishRenewal(ctx context.Context, now *command.Renewal) error {
 	for left := true; left; {
 		left = false
-		for _, row := range now.Shards {
+		live, err := r.liveShards(now.Shards)
+		if err != nil {
+			return err
+		}
+		for _, row := range live {
 			n, err := r.rewrapSubjectKeys(ctx, now, row.Tenant)
 			if err != nil {
 				return err
@@ -239,11 +244,18 @@ func (r *Rotator) finishRenewal(ctx context.Context, now *command.Renewal) error
 	if err := r.waitForKeyUsers(ctx, "the persons' earlier keys are destroyed"); err != nil {
 		return err
 	}
-	of, err := r.openShards(now.Shards)
+	live, err := r.liveShards(now.Shards)
+	if err != nil {
+		return err
+	}
+	of, err := r.openShards(live)
 	if err != nil {
 		return err
 	}
 	if err := r.CommitChange(ctx, func() (*keys.RingChange, error) { return r.Keys.PrepareErasureKeyDestruction(of) }); err != nil {
+		return err
+	}
+	if err := r.destroyDeletedTenants(ctx); err != nil { // last, so that it covers every tenant that was left out above
 		return err
 	}
 	_, err = r.Propose(ctx, access.Caller{}, command.Type_END_RENEWAL, &command.EndRenewal{Renewal: now.Id}, nil, erasureKeyEvent(audit.KeyDestroy, now.Shards))

@@ -87,6 +87,8 @@ func refusalOf(err error, p *problem.Problem) *refusal {
 		return refusalOfDenial(&tickets.Denial{Reason: tickets.Ended}, problem.New(p.Kind, "the verification has ended"))
 	case problem.NotFound, problem.SubjectErased, problem.TicketInvalid:
 		return refusalOfDenial(&tickets.Denial{Reason: tickets.Unknown}, problem.New(p.Kind, "the link is not known"))
+	case problem.TenantSuspended:
+		return &refusal{"tenant_suspended", "the bank takes no verifications at present", http.StatusForbidden, "", ui.Unavailable}
 	case problem.TooMany, problem.Overloaded, problem.OverQuota:
 		return errTooMany
 	case problem.Internal, problem.Damaged:

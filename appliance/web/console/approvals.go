@@ -164,6 +164,8 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 			added, removed := s.Pending.Totals()
 			a.Text = fmt.Sprintf("Items: %d added, %d removed. CSCAs: %d added, %d removed.", len(s.Pending.Added), len(s.Pending.Removed), added, removed)
 		}
+	case approval.TenantAction:
+		describeTenantRequest(a, r)
 	case approval.ModelStep:
 		s, err := v.Migration.Status(v.ctx())
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/subject"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -114,8 +115,12 @@ func (v *requestContext) downloadCertificate() error {
 	if err != nil {
 		return err
 	}
+	v.sendCertificate(c)
+	return nil
+}
+
+func (v *requestContext) sendCertificate(c *subject.Certificate) {
 	v.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": "erasure-" + c.Subject + ".txt"}))
 	_, _ = io.WriteString(v.w, c.Note) // a write error means that the client is gone
-	return nil
 }

@@ -169,6 +169,9 @@ func TestWithoutScript(t *testing.T) {
 		left[l.Req.Route+" "+l.Action] = true
 	}
 	for _, r := range console.Routes() {
+		if appliancetest.ChangesTenantLife(r) { // see TestTenantsPage
+			continue
+		}
 		if isIntegration(r) { // TestIntegrations has a node that may connect to loopback
 			continue
 		}

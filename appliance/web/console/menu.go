@@ -32,6 +32,7 @@ func menuEntries() []menuEntry {
 		{"Administration", "openStaff", "Staff and roles", "person", "t", nil},
 		{"Administration", "openIntegrations", "Integrations", "swap", "i", nil},
 		{"System", "openCluster", "System health", "cluster", "c", nil},
+		{"System", "openTenants", "Tenants", "people", "", nil},
 		{"System", "openBackups", "Backups", "archive", "k", nil},
 		{"System", "openGalleries", "Face galleries", "face", "f", nil},
 		{"System", "openModels", "Models", "model", "m", nil},
@@ -40,7 +41,8 @@ func menuEntries() []menuEntry {
 
 // mayOpen reports whether the user's roles admit the console's operation.
 func (v *requestContext) mayOpen(operation string) bool {
-	return v.who.CanAccess(v.pages[operation].Route)
+	r := v.pages[operation].Route
+	return v.who.CanAccess(r) && !v.who.IsSuspendedFrom(r)
 }
 
 // menu returns the pages that the user may open. A group without such a page has no heading.

@@ -107,7 +107,7 @@ func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 	if v.who.Client == "" {
 		return s, nil
 	}
-	s.Who, s.Test = v.userName(), v.who.Test != ""
+	s.Who, s.Test, s.Suspended = v.userName(), v.who.Test != "", v.who.Suspended
 	if s.Who == v.who.Client { // a sealed node cannot decrypt the name
 		s.Who = "Your account"
 	}
@@ -146,11 +146,13 @@ func flashMessage(what string) string {
 		"relationship": "The relationship was recorded.", "backup-run": "A backup was requested.", "backup-enabled": "The backup is enabled.",
 		"backup-unchecked": "The backup is enabled, but some nodes could not be asked whether they can write to it. Open this page on each node.",
 		"backup-disabled":  "The backup was stopped. What it holds can still be restored.", "backup-secret": "The recovery secret was changed.",
-		"tier-changed":   "The storage tier was changed. Pictures move in the background.",
-		"tier-unchecked": "The storage tier is enabled, but some nodes could not be asked whether they can write to it.",
-		"unlocked":       "The customer has all attempts at re-authentication again.",
-		"unmonitored":    "The customer is no longer monitored.",
-		"tariff":         "The tariff was saved.",
+		"tier-changed":     "The storage tier was changed. Pictures move in the background.",
+		"tier-unchecked":   "The storage tier is enabled, but some nodes could not be asked whether they can write to it.",
+		"unlocked":         "The customer has all attempts at re-authentication again.",
+		"unmonitored":      "The customer is no longer monitored.",
+		"tariff":           "The tariff was saved.",
+		"tenant-suspended": "The tenant is suspended.", "tenant-resumed": "The tenant can work again.", "tenant-approved": "The request is approved.",
+		"tenant-deleted": "The tenant is deleted. Its certificate shows when its keys are destroyed.",
 		"rebuild":        "The gallery is being rebuilt.", "unsealed": "The secret was accepted.",
 		"trust-proposed": "The change awaits approval by a second person.", "trust-approved": "The trust store was changed.",
 		"reversal": "You have proposed to reverse the true match. A second person must take the case and judge it a false positive, too.",

@@ -200,5 +200,5 @@ func routeTable() []route {
 		post("downloadSecurityReport", "/console/reports/iso27001", rolesOf("getSecurityReport"), audit.AccessReport, 0,
 			requireStepUp((*requestContext).downloadSecurityReport)),
 		post("exportLog", "/console/audit/export", rolesOf("exportAudit"), audit.AuditExport, 0, requireStepUp((*requestContext).exportAudit)),
-	}, integrationRoutes()...)
+	}, append(tenantRoutes(), integrationRoutes()...)...)
 }

@@ -222,6 +222,9 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		}
 		defer release()
 	}
+	if err := g.checkSuspension(route.Route, c); err != nil {
+		return err
+	}
 	if !route.HasTrait(access.Sealed) && !probe && g.Sources.Keys.Sealed() {
 		return problem.New(problem.Sealed, "the node is sealed")
 	}

@@ -160,7 +160,7 @@ func TestOtherTenant(t *testing.T) {
 	for _, r := range appliancetest.Routes() {
 		if !strings.Contains(r.Path, "{") || r.Operation == "removeSlot" || r.Operation == "getAuditProof" ||
 			strings.HasPrefix(r.Path, "/v1/tenant-imports/") ||
-			strings.Contains(r.Path, "{member}") || r.Operation == "setQuota" {
+			strings.Contains(r.Path, "{member}") || strings.HasPrefix(r.Path, "/v1/tenants/") {
 			continue // no object of a tenant; a log is always the caller's own
 		}
 		tried++
@@ -239,6 +239,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		case "setup", "transferLeadership", "removeMember", "approveRules", "approveSettings", "approveTrust": // they need another node or person
 			continue
 		case "removeStandby": // it needs a standby: TestStandbyErases
+			continue
+		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // they need another tenant: TestTenantLife
 			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue

@@ -85,21 +85,6 @@ func (s *Server) Setup(w http.ResponseWriter, r *http.Request, params api.SetupP
 	})
 }
 
-func (s *Server) ListTenants(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(access.Caller) error {
-		rows, err := s.Admin.Tenants(r.Context())
-		if err != nil {
-			return err
-		}
-		out := api.Tenants{Tenants: []api.Tenant{}}
-		for _, t := range rows {
-			out.Tenants = append(out.Tenants, api.Tenant{Id: t.Id, Organisation: t.Name, CreatedAt: timeFromNs(t.CreatedNs),
-				Test: ptrOrNil(api.TenantTest(t.Test))})
-		}
-		return writeJSON(w, http.StatusOK, out)
-	})
-}
-
 func (s *Server) CreateTenant(w http.ResponseWriter, r *http.Request, params api.CreateTenantParams) {
 	s.handle(w, r, func(c access.Caller) error {
 		var in api.TenantRequest

@@ -139,7 +139,7 @@ func (s *Server) ExportAudit(w http.ResponseWriter, r *http.Request, params api.
 		if err != nil {
 			return err
 		}
-		log, err := s.selectLog(c, (*string)(in.Log))
+		log, err := s.exportedLog(r.Context(), c, &in)
 		if err != nil {
 			return err
 		}
@@ -242,9 +242,15 @@ func (s *Server) CosignAudit(w http.ResponseWriter, r *http.Request, params api.
 	})
 }
 
-func (s *Server) GetAuditPolicy(w http.ResponseWriter, r *http.Request) {
-	s.handle(w, r, func(c access.Caller) error {
-		policy, err := s.AuditLog.TrustPolicy(r.Context(), c.Tenant)
+func (s *Server) GetAuditPolicy(w http.ResponseWriter, r *http.Request, params api.GetAuditPolicyParams) {
+	s.handle(w, r, func(c access.Caller) (err error) {
+		log := c.Tenant
+		if params.DeletedTenant != nil {
+			if log, err = s.deletedTenantLog(r.Context(), c, *params.DeletedTenant); err != nil {
+				return err
+			}
+		}
+		policy, err := s.AuditLog.TrustPolicy(r.Context(), log)
 		if err != nil {
 			return err
 		}

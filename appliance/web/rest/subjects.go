@@ -58,35 +58,39 @@ func (s *Server) GetErasureCertificate(w http.ResponseWriter, r *http.Request, i
 		if err != nil {
 			return err
 		}
-		out := api.ErasureCertificate{Subject: k.Subject, IssuedAt: k.Issued, ErasedAt: k.Erased, KeysDestroyedAt: ptrOrNil(k.Keys),
-			BackupUntil: ptrOrNil(k.Backup),
-			Complete:    k.Complete(), Nodes: erasureNodes(k, k.Nodes), Note: k.Note}
-		for i, n := range k.Nodes {
-			out.Nodes[i].Down = ptrOrNil(n.At.IsZero() && !s.Members.IsUp(n.Node))
-		}
-		if archiver.IsCopy(s.Backup.State) { // what a copy knows as former disks and backups is in use in production
-			out.Copy = ptrOrNil(true)
-			return writeJSON(w, http.StatusOK, out)
-		}
-		if len(k.Removed) > 0 {
-			removed := erasureNodes(k, k.Removed)
-			for i, d := range k.FormerDisks {
-				removed[i].Name, removed[i].Replaced = ptrOrNil(d.Name), ptrOrNil(d.Replaced)
-			}
-			out.RemovedNodes = &removed
-		}
-		if len(k.FormerBackups) > 0 {
-			former := make([]api.ErasureBackup, len(k.FormerBackups))
-			for i, since := range k.FormerBackups {
-				former[i].Since = since
-			}
-			for i, target := range k.KeyTargets {
-				former[i].KeysTarget = ptrOrNil(target)
-			}
-			out.FormerBackups = &former
-		}
-		return writeJSON(w, http.StatusOK, out)
+		return s.writeCertificate(w, k)
 	})
+}
+
+func (s *Server) writeCertificate(w http.ResponseWriter, k *subject.Certificate) error {
+	out := api.ErasureCertificate{Subject: k.Subject, IssuedAt: k.Issued, ErasedAt: k.Erased, KeysDestroyedAt: ptrOrNil(k.Keys),
+		BackupUntil: ptrOrNil(k.Backup),
+		Complete:    k.Complete(), Nodes: erasureNodes(k, k.Nodes), Note: k.Note}
+	for i, n := range k.Nodes {
+		out.Nodes[i].Down = ptrOrNil(n.At.IsZero() && !s.Members.IsUp(n.Node))
+	}
+	if archiver.IsCopy(s.Backup.State) { // what a copy knows as former disks and backups is in use in production
+		out.Copy = ptrOrNil(true)
+		return writeJSON(w, http.StatusOK, out)
+	}
+	if len(k.Removed) > 0 {
+		removed := erasureNodes(k, k.Removed)
+		for i, d := range k.FormerDisks {
+			removed[i].Name, removed[i].Replaced = ptrOrNil(d.Name), ptrOrNil(d.Replaced)
+		}
+		out.RemovedNodes = &removed
+	}
+	if len(k.FormerBackups) > 0 {
+		former := make([]api.ErasureBackup, len(k.FormerBackups))
+		for i, since := range k.FormerBackups {
+			former[i].Since = since
+		}
+		for i, target := range k.KeyTargets {
+			former[i].KeysTarget = ptrOrNil(target)
+		}
+		out.FormerBackups = &former
+	}
+	return writeJSON(w, http.StatusOK, out)
 }
 
 func erasureNodes(k *subject.Certificate, all []audit.NodeErasure) []api.ErasureNode {

@@ -12,7 +12,7 @@ import (
 )
 
 func TenantCommands() []cli.Command {
-	return []cli.Command{
+	return append([]cli.Command{
 		{
 			Name: "tenant create", Args: "--organisation NAME", Online: true, Summary: "create a tenant with its first administrator",
 			Manual: `
@@ -64,7 +64,7 @@ Example:
 			Name: "tenant list", Online: true, Summary: "list the tenants",
 			Manual: `
 Prints the id, creation time and organisation of every tenant, and whether it is for
-tests.
+tests, suspended or deleted. Open requests to delete or export it are listed below it.
 
 Example:
   gatehouse tenant list --json`,
@@ -75,9 +75,8 @@ Example:
 					}
 					return cli.CallAndPrint(c, func(n *client.Client) (*api.Tenants, error) { return n.Tenants(ctx) }, func(all *api.Tenants) string {
 						var w strings.Builder
-						for _, t := range all.Tenants {
-							fmt.Fprintf(&w, "%s  %s  %s%s\n", t.Id, cli.FormatTime(t.CreatedAt), cli.OneLine(t.Organisation),
-								map[api.TenantTest]string{api.TenantTestSpecimens: " (test)", api.TenantTestLoad: " (load test)"}[cli.ValueOr(t.Test, "")])
+						for _, t := range append(all.Tenants, cli.ValueOr(all.Deleted, nil)...) {
+							w.WriteString(describeTenant(&t))
 						}
 						return w.String()
 					})
@@ -86,7 +85,7 @@ Example:
 		},
 		quotaCommand(),
 		usageCommand(),
-	}
+	}, tenantLifeCommands()...)
 }
 
 // quotaCommand returns the command that sets a tenant's limits.

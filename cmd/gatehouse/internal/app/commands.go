@@ -43,6 +43,7 @@ func (a *app) groups() []group {
 			kyc.ReportFileCommands(), audit.AuditCommands())},
 		{"Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand()}, admin.TenantExportCommands(),
 			admin.TenantCommands(), admin.TenantImportCommands(),
+			[]cli.Command{kyc.TenantCertificateCommand()},
 			admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands())},
 		{"Monitoring and support", []cli.Command{diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(), diagnostics.SupportCommand()}},
 		{"Benchmarks on this machine", diagnostics.BenchCommands()},

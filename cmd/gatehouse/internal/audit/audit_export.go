@@ -52,7 +52,7 @@ Example:
   gatehouse audit export --from 4711 --nonce 2026-q4-7f3a --out bank-2026-q4.ekab`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			var e exportFlags
-			fs.StringVar(&e.tenant, "tenant", "", "export the log of the tenant with this `ID`, which must be the credential's own (default)")
+			fs.StringVar(&e.tenant, "tenant", "", "export the log of the tenant with this `ID`, which is the credential's own (default), or a deleted one")
 			fs.StringVar(&e.from, "from", "0", "start at this `SIZE|TIME`")
 			fs.StringVar(&e.to, "to", "", "end at this `SIZE|TIME` (default: the current end of the log)")
 			fs.StringVar(&e.nonce,
@@ -97,7 +97,9 @@ func (e *exportFlags) run(ctx context.Context, c *cli.Call, args []string) error
 		return err
 	}
 	if e.tenant != "" {
-		if err := e.checkTenant(ctx, n); err != nil {
+		if err := e.checkTenant(ctx, n); errors.Is(err, cli.ErrUsage) && isDeletedTenant(ctx, n, e.tenant) {
+			part.DeletedTenant = &e.tenant
+		} else if err != nil {
 			return err
 		}
 	}
@@ -171,6 +173,12 @@ func (e *exportFlags) checkTenant(ctx context.Context, n *client.Client) error {
 		return fmt.Errorf("%w: the credential does not belong to tenant %s", cli.ErrUsage, e.tenant)
 	}
 	return nil
+}
+
+// isDeletedTenant reports whether a tenant is deleted, as far as the credential may know.
+func isDeletedTenant(ctx context.Context, n *client.Client, tenant string) bool {
+	all, err := n.Tenants(ctx)
+	return err == nil && slices.ContainsFunc(cli.ValueOr(all.Deleted, nil), func(t api.Tenant) bool { return t.Id == tenant })
 }
 
 // write downloads the bundle to a temporary file and renames it once it is complete.

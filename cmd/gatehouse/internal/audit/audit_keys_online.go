@@ -29,12 +29,17 @@ it over one. Otherwise an attacker who can forge a bundle could also forge the p
 
 Example:
   gatehouse audit trust > bank.policy`,
-			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				tenant := fs.String("tenant", "", "print the policy for the log of the deleted tenant with this `ID`")
 				return func(ctx context.Context, c *cli.Call, args []string) error {
 					if err := cli.CheckArgs(args); err != nil {
 						return err
 					}
 					return cli.CallAndPrint(c, func(n *client.Client) (*policyOutput, error) {
+						if *tenant != "" {
+							b, err := n.DeletedTenantTrust(ctx, *tenant)
+							return &policyOutput{string(b)}, err
+						}
 						b, err := n.AuditTrust(ctx)
 						return &policyOutput{string(b)}, err
 					}, func(t *policyOutput) string { return t.Policy })

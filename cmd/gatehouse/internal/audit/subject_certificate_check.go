@@ -15,8 +15,8 @@ func checkCertificateCommand() cli.Command {
 	return cli.Command{
 		Name: "audit certificate", Plain: true, Args: "FILE --trust FILE", Summary: "verify an erasure certificate, offline",
 		Manual: `
-Verifies an erasure certificate written by 'subject certificate --out'. The certificate
-is valid if it is signed with a key of the tenant's log that your policy trusts.
+Verifies an erasure certificate written by 'subject certificate --out' or 'tenant
+certificate --out'. It is valid if it is signed with a key that your policy trusts.
 
 Exit codes: 0 it is valid; 1 it is not, or another failure; 2 wrong usage; 3 a file was
 refused.

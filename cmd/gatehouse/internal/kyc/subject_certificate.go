@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/store/id"
 )
 
 func certificateCommand() cli.Command {
@@ -29,29 +30,39 @@ Anyone with the log's policy can check it with 'audit certificate'.
 
 Example:
   gatehouse subject certificate sub_06c2t0e6o1qk5f3b2a1s9d8f7g --out erased.txt`,
-		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
-			out := fs.String("out", "", "write the signed text to this `FILE`")
-			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if err := cli.CheckArgs(args, "SUBJECT"); err != nil {
-					return err
-				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.ErasureCertificate, error) {
-					k, err := n.ErasureCertificate(ctx, args[0])
-					if err == nil && *out != "" {
-						if err := cli.WriteNew(*out, []byte(k.Note)); err != nil {
-							return nil, &cli.InputError{File: *out, Err: err}
-						}
-					}
-					return k, err
-				}, func(k *api.ErasureCertificate) string { return describeCertificate(k) })
+		Flags: certificateFlags("SUBJECT", (*client.Client).ErasureCertificate),
+	}
+}
+
+// certificateFlags returns the body of a command that prints the certificate which fetch returns for its argument.
+func certificateFlags(arg string, fetch func(*client.Client, context.Context, string) (*api.ErasureCertificate, error)) func(*flag.FlagSet) func(
+	context.Context, *cli.Call, []string) error {
+	return func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+		out := fs.String("out", "", "write the signed text to this `FILE`")
+		return func(ctx context.Context, c *cli.Call, args []string) error {
+			if err := cli.CheckArgs(args, arg); err != nil {
+				return err
 			}
-		},
+			return cli.CallAndPrint(c, func(n *client.Client) (*api.ErasureCertificate, error) {
+				k, err := fetch(n, ctx, args[0])
+				if err == nil && *out != "" {
+					if err := cli.WriteNew(*out, []byte(k.Note)); err != nil {
+						return nil, &cli.InputError{File: *out, Err: err}
+					}
+				}
+				return k, err
+			}, func(k *api.ErasureCertificate) string { return describeCertificate(k) })
+		}
 	}
 }
 
 func describeCertificate(k *api.ErasureCertificate) string {
 	var w strings.Builder
-	fmt.Fprintf(&w, "Subject %s: erased %s\n", cli.OneLine(k.Subject), cli.FormatTime(k.ErasedAt))
+	title := "Subject %s: erased %s\n"
+	if id.Check(id.Tenant, k.Subject) == nil {
+		title = "Tenant %s: deleted %s\n"
+	}
+	fmt.Fprintf(&w, title, cli.OneLine(k.Subject), cli.FormatTime(k.ErasedAt))
 	if cli.ValueOr(k.Copy, false) {
 		w.WriteString("This cluster is a copy from a trial restore: the erasure does not reach production.\n" +
 			"The signed text lists production's disks and backups as former ones. Do not wipe or delete them.\n")

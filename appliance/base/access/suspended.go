@@ -1,0 +1,34 @@
+package access
+
+import "slices"
+
+// OperationsWhileSuspended returns the operations of the API and the console that the staff of a suspended tenant can
+// still use. A suspension may last for years, in which the law still requires the tenant to find and disclose its
+// records, to erase and retain them, and to be audited.
+func OperationsWhileSuspended() []string {
+	return []string{
+		"getDescription", "getDocumentation", "getUsage",
+		// Finding and reading records.
+		"listSessions", "getSession", "streamSession", "getResult", "getEvidence", "getSessionReport",
+		"searchSubjects", "getSubject", "getScreeningHistory", "getSubjectReport", "exportSubject",
+		"openSessions", "find", "openSession", "openPicture", "openCustomer", "exportCustomer", "downloadSessionReport", "downloadCustomerReport",
+		// Erasure.
+		"eraseSubject", "getErasureCertificate", "openErasure", "eraseCustomer", "downloadCertificate",
+		"listBlocked", "getBlocked", "removeBlocked", "openBlocklist", "openUnblocking",
+		// Holds and retention.
+		"listHolds", "getHold", "setHold", "clearHold", "liftHold", "setRelationship", "openRelationship", "endMonitoring",
+		"getRetention", "setRetention", "approveRetention", "withdrawRetention", "previewRetention", "openRetention",
+		// The audit log.
+		"getCheckpoint", "getAuditKey", "listAuditEvents", "getAuditProof", "getConsistencyProof", "searchAudit", "exportAudit", "cosignAudit",
+		"getAuditPolicy", "openAudit", "downloadTrustPolicy", "downloadCheckpoint", "openProof", "exportLog",
+		// Who may do all that.
+		"listUsers", "inviteUser", "changeUser", "disableUser", "resetUser", "signOutUser", "openStaff",
+		"listClients", "createClient", "rotateClientKey", "endClientOverlap", "revokeClient", "openClients", "openClient", "downloadProfile",
+	}
+}
+
+// IsSuspendedFrom reports whether the suspension of the caller's tenant closes a route. Routes without roles, such as
+// signing in, and those that watch a node stay open.
+func (c Caller) IsSuspendedFrom(r Route) bool {
+	return c.Suspended && len(r.Roles) > 0 && !r.HasTrait(Local) && !slices.Contains(OperationsWhileSuspended(), r.Operation)
+}

@@ -1,0 +1,144 @@
+package console
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/approval"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+	"gatehouse/ui"
+)
+
+const tenantsPath = "/console/tenants"
+
+// tenantRoutes returns the routes of the page Tenants. Each admits the roles of the API operation that does its work.
+func tenantRoutes() []route {
+	type rc = *requestContext
+	get := func(operation, api, path string, serve func(rc) error) route {
+		return route{access.Route{Operation: operation, Method: http.MethodGet, Path: tenantsPath + path, Roles: access.RolesFor(api)}, serve}
+	}
+	post := func(operation, path string, leaves audit.Action, change func(v rc, tenant string) (done string, err error)) route {
+		return route{access.Route{Operation: operation, Method: http.MethodPost, Path: tenantsPath + path, Roles: access.RolesFor(operation), Audit: leaves},
+			requireStepUp(func(v rc) error { return v.changeTenant(change) })}
+	}
+	return []route{
+		get("openTenants", "listTenants", "", rc.showTenants),
+		get("downloadTenantCertificate", "getTenantCertificate", "/certificate", rc.downloadTenantCertificate),
+		post("suspendTenant", "/suspend", audit.TenantSuspend, rc.suspendTenant),
+		post("resumeTenant", "/resume", audit.TenantResume, rc.resumeTenant),
+		post("requestTenantAction", "/delete", audit.TenantRequest, rc.requestTenantDeletion),
+		post("approveTenantAction", "/approval", audit.TenantRequestApprove, rc.settleTenantRequest),
+	}
+}
+
+func (v *requestContext) showTenants() error {
+	p, err := v.tenantsPage()
+	if err != nil {
+		return err
+	}
+	return v.render("Tenants", p)
+}
+
+func (v *requestContext) tenantsPage() (*ui.Tenants, error) {
+	rows, err := v.Admin.TenantRecords(v.ctx())
+	if err != nil {
+		return nil, err
+	}
+	p := &ui.Tenants{Form: newForm()}
+	for _, t := range rows {
+		one := ui.Tenant{ID: t.Id, Name: t.Name, Test: t.Test != "", Own: t.Id == v.who.Tenant, Created: timeFromNs(t.CreatedNs)}
+		switch {
+		case t.Deletion != nil:
+			one.Deleted, one.Final = timeFromNs(t.Deletion.AtNs), t.Deletion.FinalNs != 0
+		case t.SuspendedNs != 0:
+			one.Suspended = timeFromNs(t.SuspendedNs)
+		}
+		for _, r := range t.Requests {
+			request := ui.TenantRequest{ID: r.Id, Tenant: t.Id, Name: t.Name, Delete: r.Action == state.ActionDelete, Recipients: r.Recipients,
+				By: v.actorLabel(r.By.GetId()), Own: r.By.GetId() == v.who.Client, At: timeFromNs(r.AtNs), Expires: timeFromNs(r.UntilNs)}
+			if r.ApprovedBy != nil {
+				request.Approver = v.actorLabel(r.ApprovedBy.Id)
+			}
+			one.DeletionRequested = one.DeletionRequested || request.Delete
+			p.Requests = append(p.Requests, request)
+		}
+		p.Tenants = append(p.Tenants, one)
+	}
+	return p, nil
+}
+
+// changeTenant runs the handler of a form, and shows the page again with its result.
+func (v *requestContext) changeTenant(change func(v *requestContext, tenant string) (done string, err error)) error {
+	done, cause := change(v, v.r.PostForm.Get("tenant"))
+	if cause == nil {
+		return v.redirect(v.pageAfterApproval(tenantsPath), "done", done)
+	}
+	p, err := v.tenantsPage()
+	if err != nil {
+		return cause
+	}
+	return &formError{"Tenants", p, cause}
+}
+
+func (v *requestContext) suspendTenant(tenant string) (string, error) {
+	_, err := v.Admin.SuspendTenant(v.ctx(), v.who, tenant)
+	return "tenant-suspended", err
+}
+
+func (v *requestContext) resumeTenant(tenant string) (string, error) {
+	_, err := v.Admin.ResumeTenant(v.ctx(), v.who, tenant)
+	return "tenant-resumed", err
+}
+
+func (v *requestContext) requestTenantDeletion(tenant string) (string, error) {
+	_, err := v.Admin.RequestTenantAction(v.ctx(), v.who, tenant, state.ActionDelete, nil, nil)
+	return "waits", err
+}
+
+func (v *requestContext) settleTenantRequest(tenant string) (string, error) {
+	request, approve := v.r.PostForm.Get("request"), v.r.PostForm.Get("approve") == "yes"
+	rows, err := v.Admin.TenantRecords(v.ctx())
+	if err != nil {
+		return "", err
+	}
+	isDeletion := func(r *command.TenantRequest) bool { return r.Id == request && r.Action == state.ActionDelete }
+	deletes := approve && slices.ContainsFunc(rows, func(t *command.Tenant) bool { return slices.ContainsFunc(t.Requests, isDeletion) })
+	if deletes && strings.TrimSpace(v.r.PostForm.Get("typed")) != tenant {
+		return "", problem.New(problem.BadValue, "the id that you typed is not the tenant's, so nothing was deleted").
+			WithAdvice("type the tenant's id to confirm the deletion")
+	}
+	t, err := v.Admin.SettleTenantRequest(v.ctx(), v.who, tenant, request, approve, nil)
+	switch {
+	case !approve:
+		return "dropped", err
+	case t.GetDeletion() != nil:
+		return "tenant-deleted", err
+	}
+	return "tenant-approved", err
+}
+
+func (v *requestContext) downloadTenantCertificate() error {
+	c, err := v.Subjects.TenantCertificate(v.ctx(), v.who, v.r.URL.Query().Get("tenant"))
+	if err != nil {
+		return err
+	}
+	v.sendCertificate(c)
+	return nil
+}
+
+// describeTenantRequest describes a request on the page Approvals. It is approved on the page Tenants, which shows an
+// export's recipients and asks for the id of a tenant to delete.
+func describeTenantRequest(a *ui.Approval, r *approval.Request) {
+	a.Link = tenantsPath
+	a.Title, a.Icon, a.Text = "Delete the tenant "+r.Tenant.Name, "erase", "All its data and keys would be destroyed. Only its audit log would stay."
+	if r.TenantAction.Action == state.ActionExport {
+		a.Title, a.Icon, a.Text = "Export the tenant "+r.Tenant.Name, "download", "Whoever holds a recipient's private key could read all its data."
+	}
+	a.Reject = &ui.Action{Path: tenantsPath + "/approval",
+		Fields: []ui.Pair{{Name: "tenant", Value: r.Tenant.Id}, {Name: "request", Value: r.TenantAction.Id}, {Name: "approve", Value: "no"}}}
+}

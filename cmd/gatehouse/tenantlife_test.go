@@ -1,0 +1,51 @@
+package main_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// This follows docs/operations/tenants.md.
+func TestDeleteATenant(t *testing.T) {
+	s := serve(t)
+	run := func(who string, code int, want string, args ...string) string {
+		t.Helper()
+		o := s.as(t, who, args...)
+		if o.code != code || !strings.Contains(o.stdout+o.stderr, want) {
+			t.Fatalf("%v: %+v", args, o)
+		}
+		return o.stdout
+	}
+	for _, name := range []string{"anna", "ben"} {
+		run("admin", 0, "", "client", "create", "--name", name, "--role", "platform_admin", "--out", s.profile(name))
+	}
+	run("admin", 0, "", "tenant", "create", "--organisation", "Second Bank", "--out", s.profile("second"))
+	tenant := regexp.MustCompile(`(ten_\w+) .*Second Bank`).FindStringSubmatch(run("anna", 0, "Second Bank", "tenant", "list"))[1]
+	run("anna", 0, "suspended since", "tenant", "suspend", tenant)
+	run("anna", 0, "Second Bank\n", "tenant", "resume", tenant)
+	run("anna", 0, "suspended since", "tenant", "suspend", tenant)
+	request := func() string {
+		return regexp.MustCompile(`req_\w+`).FindString(run("anna", 0, "gatehouse tenant approve "+tenant, "tenant", "delete", tenant))
+	}
+	run("ben", 0, "", "tenant", "withdraw", tenant, request())
+	id := request()
+	run("ben", 2, "requires --yes", "tenant", "approve", tenant, id)
+	run("ben", 0, "(deleted ", "tenant", "approve", tenant, id, "--yes")
+	run("anna", 0, "(deleted ", "tenant", "list")
+
+	certificate, policy, bundle := filepath.Join(s.dir, "deleted.txt"), filepath.Join(s.dir, "second.policy"), filepath.Join(s.dir, "second.ekab")
+	run("anna", 0, "Tenant "+tenant+": deleted", "tenant", "certificate", tenant, "--out", certificate)
+	if err := os.WriteFile(policy, []byte(run("anna", 0, tenant, "audit", "trust", "--tenant", tenant)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run("anna", 0, "", "audit", "export", "--tenant", tenant, "--out", bundle)
+	for _, args := range [][]string{{"audit", "certificate", certificate, "--trust", policy}, {"audit", "verify", bundle, "--trust", policy}} {
+		if o := gatehouse(t, args...); o.code != 0 {
+			t.Errorf("%v: %+v", args, o)
+		}
+	}
+	s.stop(t)
+}
