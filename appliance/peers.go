@@ -327,7 +327,7 @@ func (n *Node) onApplied(answers []*command.Answer) {
 			n.screening.Wake()
 		case kind == string(id.Node), a.Id == state.AuthorityID:
 			trySignal(n.wakeups.members)
-		case kind == string(id.Subject), kind == string(id.Block):
+		case kind == string(id.Subject), kind == string(id.Block), kind == string(id.Tenant):
 			trySignal(n.wakeups.tidy)
 		}
 		if len(a.Named) > 0 && n.peersReady.Load() {
@@ -403,7 +403,8 @@ func (n *Node) runSnapshotFollowUps(ctx context.Context) {
 	}
 }
 
-// purgeErased deletes the local pictures and gallery faces of an erasure that another node proposed.
+// purgeErased deletes the local pictures and gallery faces of an erasure that another node proposed, and what
+// the node has in memory of the customers of deleted tenants.
 func (n *Node) purgeErased() error {
 	n.wakeups.mu.Lock()
 	names := n.wakeups.blobs
@@ -417,11 +418,16 @@ func (n *Node) purgeErased() error {
 		return err
 	}
 	var tenants []*command.Tenant
-	if err := n.state.View(func(v *state.View) (err error) { tenants, err = v.Tenants(); return err }); err != nil {
+	if err := n.state.View(func(v *state.View) (err error) { tenants, err = v.TenantRecords(); return err }); err != nil {
 		return err
 	}
 	for _, t := range tenants {
-		if err := n.faces.SyncRemoval(t.Id); err != nil {
+		remove := n.faces.SyncRemoval
+		if t.Deletion != nil {
+			n.kyc.Subjects.Directory.ForgetTenant(t.Id)
+			remove = n.faces.ForgetTenant
+		}
+		if err := remove(t.Id); err != nil {
 			return err
 		}
 	}

@@ -1039,6 +1039,24 @@ func (e StatisticsFormat) Valid() bool {
 	}
 }
 
+// Defines values for TenantAction.
+const (
+	TenantActionDelete TenantAction = "delete"
+	TenantActionExport TenantAction = "export"
+)
+
+// Valid indicates whether the value is a known member of the TenantAction enum.
+func (e TenantAction) Valid() bool {
+	switch e {
+	case TenantActionDelete:
+		return true
+	case TenantActionExport:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for TenantExportStatus.
 const (
 	TenantExportStatusApproved    TenantExportStatus = "approved"
@@ -1284,6 +1302,9 @@ type AuditRange struct {
 
 	// Cluster Of an imported tenant: the cluster that wrote the log (default: this one). The default epoch is then its last
 	Cluster *string `json:"cluster,omitempty"`
+
+	// DeletedTenant Export the log of this deleted tenant. Requires the role `platform_admin`
+	DeletedTenant *string `json:"deleted_tenant,omitempty"`
 
 	// Epoch An epoch closed by a recovery (default: the current one)
 	Epoch *int64 `json:"epoch,omitempty"`
@@ -4538,15 +4559,53 @@ type TariffStatus struct {
 
 // Tenant defines model for Tenant.
 type Tenant struct {
-	CreatedAt    time.Time `json:"created_at"`
-	Id           string    `json:"id"`
-	Organisation string    `json:"organisation"`
+	CreatedAt    time.Time  `json:"created_at"`
+	DeletedAt    *time.Time `json:"deleted_at,omitempty"`
+	Id           string     `json:"id"`
+	Organisation string     `json:"organisation"`
+
+	// Requests The open requests, at most one for each action
+	Requests *[]TenantActionStatus `json:"requests,omitempty"`
+
+	// SuspendedAt Absent: the tenant is not suspended
+	SuspendedAt *time.Time `json:"suspended_at,omitempty"`
 
 	// Test For a tenant without real customers. It cannot be changed later, and is absent for
 	// all others. `specimens`: only specimens are accepted, and each names its outcome. No
 	// model runs. `load`: pictures are verified as usual, after those of all other tenants,
 	// and everything is deleted after a day.
 	Test *TenantTest `json:"test,omitempty"`
+}
+
+// TenantAction defines model for TenantAction.
+type TenantAction string
+
+// TenantActionApproval defines model for TenantActionApproval.
+type TenantActionApproval struct {
+	// Approve `false` withdraws the request
+	Approve bool   `json:"approve"`
+	Request string `json:"request"`
+}
+
+// TenantActionRequest defines model for TenantActionRequest.
+type TenantActionRequest struct {
+	Action TenantAction `json:"action"`
+
+	// Recipients Of an export: the age public keys to which it is encrypted
+	Recipients *[]string `json:"recipients,omitempty"`
+}
+
+// TenantActionStatus defines model for TenantActionStatus.
+type TenantActionStatus struct {
+	Action TenantAction `json:"action"`
+
+	// ApprovedBy Absent: it awaits approval
+	ApprovedBy  *string   `json:"approved_by,omitempty"`
+	ExpiresAt   time.Time `json:"expires_at"`
+	Id          string    `json:"id"`
+	Recipients  *[]string `json:"recipients,omitempty"`
+	RequestedAt time.Time `json:"requested_at"`
+	RequestedBy string    `json:"requested_by"`
 }
 
 // TenantErasures defines model for TenantErasures.
@@ -4668,7 +4727,9 @@ type TenantTest string
 
 // Tenants defines model for Tenants.
 type Tenants struct {
-	Tenants []Tenant `json:"tenants"`
+	// Deleted Tenants of which only the audit log is left
+	Deleted *[]Tenant `json:"deleted,omitempty"`
+	Tenants []Tenant  `json:"tenants"`
 }
 
 // Tier defines model for Tier.
@@ -5238,6 +5299,12 @@ type SearchAuditParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// GetAuditPolicyParams defines parameters for GetAuditPolicy.
+type GetAuditPolicyParams struct {
+	// DeletedTenant The log of this deleted tenant instead of your own. Requires the role `platform_admin`
+	DeletedTenant *string `form:"deleted_tenant,omitempty" json:"deleted_tenant,omitempty"`
+}
+
 // DisableBackupParams defines parameters for DisableBackup.
 type DisableBackupParams struct {
 	// Second Disable only the second backup
@@ -5749,6 +5816,11 @@ type CreateTenantParams struct {
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
+// ApproveTenantActionParams defines parameters for ApproveTenantAction.
+type ApproveTenantActionParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+}
+
 // ListTenantErasuresParams defines parameters for ListTenantErasures.
 type ListTenantErasuresParams struct {
 	// Export Since this export (default: since the first)
@@ -5762,6 +5834,11 @@ type ListTenantErasuresParams struct {
 type DownloadTenantExportParams struct {
 	// SkipLost Treat a picture of which no intact copy is left as deleted, instead of failing
 	SkipLost *bool `form:"skip_lost,omitempty" json:"skip_lost,omitempty"`
+}
+
+// RequestTenantActionParams defines parameters for RequestTenantAction.
+type RequestTenantActionParams struct {
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 }
 
 // DisableTierParams defines parameters for DisableTier.
@@ -6014,11 +6091,17 @@ type SetTariffJSONRequestBody = Tariff
 // CreateTenantJSONRequestBody defines body for CreateTenant for application/json ContentType.
 type CreateTenantJSONRequestBody = TenantRequest
 
+// ApproveTenantActionJSONRequestBody defines body for ApproveTenantAction for application/json ContentType.
+type ApproveTenantActionJSONRequestBody = TenantActionApproval
+
 // ConfirmTenantExportJSONRequestBody defines body for ConfirmTenantExport for application/json ContentType.
 type ConfirmTenantExportJSONRequestBody = TenantExportReceipt
 
 // SetQuotaJSONRequestBody defines body for SetQuota for application/json ContentType.
 type SetQuotaJSONRequestBody = Quota
+
+// RequestTenantActionJSONRequestBody defines body for RequestTenantAction for application/json ContentType.
+type RequestTenantActionJSONRequestBody = TenantActionRequest
 
 // EnableTierJSONRequestBody defines body for EnableTier for application/json ContentType.
 type EnableTierJSONRequestBody = TierRequest

@@ -230,6 +230,39 @@ func (c *Client) CreateTenant(ctx context.Context, key string, body api.TenantRe
 	return doJSON[api.Enrolled](ctx, c, r)
 }
 
+// SuspendTenant calls PUT /v1/tenants/{tenant}/suspension: Stop a tenant from taking new work.
+func (c *Client) SuspendTenant(ctx context.Context, tenant string) (*api.Tenant, error) {
+	return doJSON[api.Tenant](ctx, c, request{method: http.MethodPut, path: []string{"v1", "tenants", tenant, "suspension"}})
+}
+
+// ResumeTenant calls DELETE /v1/tenants/{tenant}/suspension: End a tenant's suspension.
+func (c *Client) ResumeTenant(ctx context.Context, tenant string) (*api.Tenant, error) {
+	return doJSON[api.Tenant](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "tenants", tenant, "suspension"}})
+}
+
+// RequestTenantAction calls POST /v1/tenants/{tenant}/requests: Request the deletion or the export of a tenant.
+func (c *Client) RequestTenantAction(ctx context.Context, key, tenant string, body api.TenantActionRequest) (*api.Tenant, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "tenants", tenant, "requests"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Tenant](ctx, c, r)
+}
+
+// ApproveTenantAction calls POST /v1/tenants/{tenant}/approval: Approve or withdraw a request to delete or export a tenant.
+func (c *Client) ApproveTenantAction(ctx context.Context, key, tenant string, body api.TenantActionApproval) (*api.Tenant, error) {
+	r, err := request{method: http.MethodPost, path: []string{"v1", "tenants", tenant, "approval"}}.withKey(key).withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Tenant](ctx, c, r)
+}
+
+// TenantCertificate calls GET /v1/tenants/{tenant}/certificate: What has become of a deleted tenant's data.
+func (c *Client) TenantCertificate(ctx context.Context, tenant string) (*api.ErasureCertificate, error) {
+	return doJSON[api.ErasureCertificate](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tenants", tenant, "certificate"}})
+}
+
 // SetQuota calls PUT /v1/tenants/{tenant}/quota: Limit what a tenant may use, or reserve workers for it.
 func (c *Client) SetQuota(ctx context.Context, tenant string, body api.Quota) (*api.Usage, error) {
 	r, err := request{method: http.MethodPut, path: []string{"v1", "tenants", tenant, "quota"}}.withJSON(body)
