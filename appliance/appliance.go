@@ -39,6 +39,7 @@ import (
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/appliance/web/gate"
@@ -112,6 +113,8 @@ type Config struct {
 	SBOM []byte
 	// BackupEvery is the interval at which new log entries are backed up. The default is 10 s.
 	BackupEvery time.Duration
+	// TenantKeyEvery is the interval at which the tenants' keys in the HSM are checked. The default is a minute.
+	TenantKeyEvery time.Duration
 	// Renewals is the key rotation schedule.
 	Renewals keyrotation.Schedule
 	// Forward lists the addresses to which the audit logs are forwarded (forwarding.ParseSink).
@@ -149,6 +152,7 @@ type Node struct {
 	members     *membership.Service
 	distributor *keyrotation.Distributor
 	keyRotator  *keyrotation.Rotator
+	tenantKeys  *tenantkey.Keeper
 	replica     *replica.Replica
 	wakeups     *wakeups
 	alarms      *health.AlarmLog

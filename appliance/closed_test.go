@@ -129,6 +129,8 @@ func audited() (all []access.Route) {
 			continue
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantLife
 			continue
+		case "setTenantKey", "removeTenantKey": // need an HSM; see TestTenantKey
+			continue
 		case "controlRescreening": // needs data of an earlier release
 			continue
 		case "judgeHit", "activateList", "undoList", "removeList", "undoRules", "undoSettings", "approveRules", "approveSettings", "approveRetention",

@@ -236,9 +236,10 @@ func (n *Node) openServices() error {
 	if err := disk.MkdirAll(folder); err != nil {
 		return err
 	}
+	n.tenantKeys = n.newTenantKeeper()
 	n.faces = facesearch.New(facesearch.Config{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
 		Spaces: facesearch.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
-		Fatal: n.fail, Loaded: n.jobs.Resume})
+		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock})
 	n.records = &records.Store{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Blobs: n.blobs, Copies: n.replica, Log: n.Log,
 		Memory: semaphore.NewWeighted(records.MaxEvidence())}
 	n.screening = screening.New(screening.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal,
@@ -445,8 +446,9 @@ func (n *Node) openAPI() error {
 	handlers, err := gate.New(gate.Config{Endpoint: n.apiEndpoint, Rate: requestRate, Concurrent: maxConcurrentRequests, Config: rest.Config{
 		Version: n.Version, Services: n.kyc, AcceptSpecimens: n.AcceptSpecimens, AuditLog: n.auditLog, Webhooks: n.webhooks, Staff: n.staff,
 		Backup: n.archive, Members: n.members, Keys: n.keyRotator, Engine: n.engine, Sources: sources, Metrics: n.metrics, Log: n.Log, Now: n.Now,
-		Tier:  n.tier,
-		Admin: administration, HSM: n.hsmSlots,
+		TenantKeys: n.tenantKeys,
+		Tier:       n.tier,
+		Admin:      administration, HSM: n.hsmSlots,
 		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
 		Imports: imports, TenantExports: n.newTenantExports(),

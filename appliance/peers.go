@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
+	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
@@ -113,6 +114,10 @@ func (n *Node) openMembers() {
 		func(w http.ResponseWriter, r *http.Request) { n.forwarder.ServePositions(w, r) }))
 	mux.Handle("GET "+webhook.AttemptsPath+"{webhook}", requireReady(leading, "this node does not deliver webhooks",
 		func(w http.ResponseWriter, r *http.Request) { n.webhooks.ServeAttempts(w, r) }))
+	mux.Handle("POST "+tenantkey.ProbePath, requireReady(n.open.Load, "this node is not ready",
+		func(w http.ResponseWriter, r *http.Request) { n.tenantKeys.ServeProbe(w, r) }))
+	mux.Handle("POST "+tenantkey.StatusPath, requireReady(n.open.Load, "this node is not ready",
+		func(w http.ResponseWriter, r *http.Request) { n.tenantKeys.ServeStatus(w, r) }))
 	mux.Handle("POST "+auditlog.CosignPath, requireReady(n.open.Load, "this node is not ready",
 		func(w http.ResponseWriter, r *http.Request) { n.auditLog.ServeCosign(w, r) }))
 	mux.Handle("POST "+archiver.ProbePath, requireReady(n.open.Load, "this node is not ready",

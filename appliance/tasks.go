@@ -58,6 +58,7 @@ func (n *Node) serviceTasks() []task.Task {
 	tasks := []task.Task{
 		task.Loop("model packs", n.models.Run),
 		task.Loop("HSM slots", n.hsmSlots.Run),
+		task.Loop("tenant keys", n.tenantKeys.Run),
 		task.Loop("galleries", n.faces.Run),
 		task.Loop("customer index", n.kyc.Subjects.Directory.Run),
 		task.Loop("template recomputation", func(ctx context.Context) { n.kyc.Recompute.Run(ctx, n.raft.IsLeader) }), // acts on the leader

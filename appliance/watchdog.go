@@ -126,6 +126,7 @@ func (n *Node) runHealthChecks(ctx context.Context) {
 			if t, err := n.tier.Status(); err == nil { // the state reports its own errors
 				n.watchdog.SetAlarm(watch.TierFailing, t.Problem != "", t.Problem)
 			}
+			n.updateTenantKeyAlarms()
 			problem := n.gpuProblem()
 			n.watchdog.SetAlarm(watch.DeviceFailed, problem != "", problem)
 			age, which := n.screening.OldestList()

@@ -23,6 +23,16 @@ type Cluster struct {
 	Nodes   []Node
 	Cards   []GPU // GPUs of that node
 	Whole   bool  // also show per-node figures, for the cluster's operators
+
+	TenantKeys []TenantKey
+}
+
+// TenantKey is the row of a tenant that has a key in the HSM.
+type TenantKey struct {
+	Name, ID, Label string
+	Protection      string
+	Well            bool
+	States          []string // of the nodes on which it is not simply unlocked
 }
 
 // Node is a node's row on the cluster page.

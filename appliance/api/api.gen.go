@@ -4706,6 +4706,46 @@ type TenantImports struct {
 	Imports []TenantImport `json:"imports"`
 }
 
+// TenantKey defines model for TenantKey.
+type TenantKey struct {
+	// Complete The tenant's users, settings and secrets need the key too
+	Complete  bool      `json:"complete"`
+	EnabledAt time.Time `json:"enabled_at"`
+
+	// HsmKey The key's label
+	HsmKey       string          `json:"hsm_key"`
+	Nodes        []TenantKeyNode `json:"nodes"`
+	Organisation string          `json:"organisation"`
+
+	// SubjectsProtectedAt Since when all customers' data needs the key
+	SubjectsProtectedAt *time.Time `json:"subjects_protected_at,omitempty"`
+	Tenant              string     `json:"tenant"`
+}
+
+// TenantKeyNode defines model for TenantKeyNode.
+type TenantKeyNode struct {
+	Name    string  `json:"name"`
+	Node    string  `json:"node"`
+	Problem *string `json:"problem,omitempty"`
+
+	// State unlocked; unchecked (served, but the HSM does not answer); locked; unknown (the node is down or sealed)
+	State string `json:"state"`
+}
+
+// TenantKeyRequest defines model for TenantKeyRequest.
+type TenantKeyRequest struct {
+	// Create Let the HSM generate the key, unless it has it
+	Create *bool `json:"create,omitempty"`
+
+	// HsmKey The label of an AES key in the HSM
+	HsmKey string `json:"hsm_key"`
+}
+
+// TenantKeys defines model for TenantKeys.
+type TenantKeys struct {
+	Tenants []TenantKey `json:"tenants"`
+}
+
 // TenantRequest defines model for TenantRequest.
 type TenantRequest struct {
 	// Name Name of the administrator's credential
@@ -6096,6 +6136,9 @@ type ApproveTenantActionJSONRequestBody = TenantActionApproval
 
 // ConfirmTenantExportJSONRequestBody defines body for ConfirmTenantExport for application/json ContentType.
 type ConfirmTenantExportJSONRequestBody = TenantExportReceipt
+
+// SetTenantKeyJSONRequestBody defines body for SetTenantKey for application/json ContentType.
+type SetTenantKeyJSONRequestBody = TenantKeyRequest
 
 // SetQuotaJSONRequestBody defines body for SetQuota for application/json ContentType.
 type SetQuotaJSONRequestBody = Quota

@@ -1329,6 +1329,67 @@ paths:
         "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/tenant-keys:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: listTenantKeys
+      x-roles: [platform_admin]
+      x-client: TenantKeys
+      tags: [administration]
+      summary: The tenants that have a key in the HSM, and their state on each node
+      responses:
+        "200": {description: The protected tenants, content: {application/json: {schema: {$ref: "#/components/schemas/TenantKeys"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/tenants/{tenant}/key:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/TenantID"}]
+    put:
+      operationId: setTenantKey
+      x-roles: [platform_admin]
+      x-audit: tenant.key
+      x-client: SetTenantKey
+      tags: [administration]
+      summary: Protect a tenant with a key of its own in the HSM, or move it to another
+      description: >-
+        Every node must be up and able to use the key. While a node cannot, it answers the tenant's requests
+        with the problem `tenant-locked`, except those for erasure, holds, retention and the audit log.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/TenantKeyRequest"}
+            example: {hsm_key: second-bank, create: true}
+      responses:
+        "200": {description: This tenant alone, content: {application/json: {schema: {$ref: "#/components/schemas/TenantKeys"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: removeTenantKey
+      x-roles: [platform_admin]
+      x-audit: tenant.key
+      x-client: RemoveTenantKey
+      tags: [administration]
+      summary: Stop using a tenant's key in the HSM
+      description: It needs that key, so it cannot unlock a tenant whose key was withdrawn.
+      responses:
+        "200": {description: An empty list, content: {application/json: {schema: {$ref: "#/components/schemas/TenantKeys"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/usage:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -5627,6 +5688,36 @@ components:
       type: object
       required: [imports]
       properties: {imports: {type: array, items: {$ref: "#/components/schemas/TenantImport"}}}
+    TenantKeyRequest:
+      type: object
+      additionalProperties: false
+      required: [hsm_key]
+      properties:
+        hsm_key: {type: string, minLength: 1, maxLength: 64, description: The label of an AES key in the HSM}
+        create: {type: boolean, description: "Let the HSM generate the key, unless it has it"}
+    TenantKeys:
+      type: object
+      required: [tenants]
+      properties: {tenants: {type: array, items: {$ref: "#/components/schemas/TenantKey"}}}
+    TenantKey:
+      type: object
+      required: [tenant, organisation, hsm_key, enabled_at, complete, nodes]
+      properties:
+        tenant: {type: string}
+        organisation: {type: string}
+        hsm_key: {type: string, description: The key's label}
+        enabled_at: {type: string, format: date-time}
+        subjects_protected_at: {type: string, format: date-time, description: Since when all customers' data needs the key}
+        complete: {type: boolean, description: "The tenant's users, settings and secrets need the key too"}
+        nodes: {type: array, items: {$ref: "#/components/schemas/TenantKeyNode"}}
+    TenantKeyNode:
+      type: object
+      required: [node, name, state]
+      properties:
+        node: {type: string}
+        name: {type: string}
+        state: {type: string, description: "unlocked; unchecked (served, but the HSM does not answer); locked; unknown (the node is down or sealed)"}
+        problem: {type: string}
     RotationRequest:
       type: object
       additionalProperties: false

@@ -53,6 +53,8 @@ func Example(t testing.TB, r access.Route, have map[string]string) (path string,
 		body = JSON(`{"organisation":"x","name":"x"}`)
 	case "confirmTenantExport":
 		body = JSON(map[string]string{"sha256": strings.Repeat("0", 64)})
+	case "setTenantKey":
+		body = JSON(`{"hsm_key":"x"}`)
 	case "createClient":
 		body = JSON(`{"name":"x","roles":["operator"]}`)
 	case "inviteUser", "changeUser":

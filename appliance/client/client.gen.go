@@ -272,6 +272,25 @@ func (c *Client) SetQuota(ctx context.Context, tenant string, body api.Quota) (*
 	return doJSON[api.Usage](ctx, c, r)
 }
 
+// TenantKeys calls GET /v1/tenant-keys: The tenants that have a key in the HSM, and their state on each node.
+func (c *Client) TenantKeys(ctx context.Context) (*api.TenantKeys, error) {
+	return doJSON[api.TenantKeys](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tenant-keys"}})
+}
+
+// SetTenantKey calls PUT /v1/tenants/{tenant}/key: Protect a tenant with a key of its own in the HSM, or move it to another.
+func (c *Client) SetTenantKey(ctx context.Context, tenant string, body api.TenantKeyRequest) (*api.TenantKeys, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "tenants", tenant, "key"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.TenantKeys](ctx, c, r)
+}
+
+// RemoveTenantKey calls DELETE /v1/tenants/{tenant}/key: Stop using a tenant's key in the HSM.
+func (c *Client) RemoveTenantKey(ctx context.Context, tenant string) (*api.TenantKeys, error) {
+	return doJSON[api.TenantKeys](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "tenants", tenant, "key"}})
+}
+
 // Usage calls GET /v1/usage: What the tenant uses, and its limits.
 func (c *Client) Usage(ctx context.Context) (*api.Usage, error) {
 	return doJSON[api.Usage](ctx, c, request{method: http.MethodGet, path: []string{"v1", "usage"}})

@@ -248,6 +248,10 @@ func (o *openedBackup) verifyPicture(ctx context.Context, blobs *blob.Store, s *
 	if err != nil {
 		return err
 	}
+	if t.Locked() { // a drill has no tenant's key in the HSM; the import has checked the picture's hash
+		_, err := t.RestrictedSubject(person.Id, person.Key)
+		return err
+	}
 	u, err := t.Subject(person.Id, person.Key)
 	if err != nil {
 		return err

@@ -65,7 +65,7 @@ func (o *openedBackup) checkKeyRing(ctx context.Context, s *state.State, sum []b
 			t, err := k.Tenant(row.Id, row.Key)
 			if err == nil {
 				err = v.EachSubjectKey(row.Id, func(w keys.WrappedKey) error {
-					_, err := t.Subject(w.Subject, w.Key)
+					_, err := t.RestrictedSubject(w.Subject, w.Key) // needs no tenant's key in the HSM
 					return errors.Join(err, ctx.Err())
 				})
 			}

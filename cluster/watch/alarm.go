@@ -49,6 +49,9 @@ const (
 	CanaryRolledBack     Kind = "canary_rolled_back"
 	RecomputationStalled Kind = "recomputation_stalled"
 	PackNotLoaded        Kind = "pack_not_loaded"
+
+	TenantLocked       Kind = "tenant_locked"
+	TenantKeyUnchecked Kind = "tenant_key_unchecked"
 )
 
 // Kinds of anomaly alarm. They are about the verifications of the whole cluster, and not about a node's health.
@@ -73,6 +76,7 @@ func Kinds() []Kind {
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
 		TierFailing,
+		TenantLocked, TenantKeyUnchecked,
 		CommandFault, TaskParked, ApproversRelated, RescreeningStalled, BackupKeepsKeys, CanaryRolledBack, RecomputationStalled, PackNotLoaded, TrustStale,
 		TrustUnreadable}
 }
@@ -145,6 +149,12 @@ func (k Kind) Description() string {
 	case TaskParked:
 		return "A scheduled task, such as an expiry or the rest of an erasure, ran into a defect in this release's rules. It is retried daily; " +
 			"all other tasks continue. A parked erasure is not complete."
+	case TenantLocked:
+		return "This node cannot use a tenant's key in the HSM, so it refuses that tenant's requests, and its verifications and webhooks wait. " +
+			"Erasure and the other tenants are not affected."
+	case TenantKeyUnchecked:
+		return "The HSM does not answer for a tenant's key. This node still serves the tenant, but would not notice a withdrawal, " +
+			"and would lock the tenant after a restart."
 	case TrustUnreadable:
 		return "This node cannot load a tenant's trust store, so it authenticates no chip and no Aadhaar QR code for that tenant."
 	case TrustStale:
@@ -250,6 +260,10 @@ func (k Kind) Advice() string {
 	case TaskParked:
 		return "If 'gatehouse cluster status' offers it, run 'gatehouse cluster finalise': it repairs known defects and retries the task at once. " +
 			"Otherwise send the vendor a support bundle, and tell your data protection officer if an erasure is named."
+	case TenantLocked:
+		return "Run 'gatehouse tenant keys'. Unless the key was withdrawn on purpose, restore it or the HSM; the tenant is then unlocked within seconds."
+	case TenantKeyUnchecked:
+		return "Repair the connection to the HSM before you restart or seal this node."
 	case TrustUnreadable:
 		return "Check that this node reaches the others. If no node can read the store, run 'gatehouse trust remove all' and import the files again."
 	case TrustStale:

@@ -159,6 +159,8 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.Malformed, "", commands.Type_MOVE_PICTURES, &commands.TierBatch{})
 	v.done(state.Malformed, "", commands.Type_SETTLE_TIER, &commands.TierBatch{})
 	v.done(state.Malformed, "", commands.Type_REPORT_TIER, &commands.TierReport{Lost: -1})
+	v.done(state.TenantKeyChanged, v.tenant, commands.Type_SET_TENANT_KEY, &commands.SetTenantKey{Key: []byte("key")})
+	v.done(state.TenantKeyChanged, v.tenant, commands.Type_NOTE_PROTECTED, &commands.NoteProtected{})
 	v.done(state.Malformed, v.tenant, commands.Type_SET_TARIFF, &commands.SetTariff{})
 	v.done(state.NoTenant, "", commands.Type_SUSPEND_TENANT, &commands.SuspendTenant{Tenant: "ten_none"})
 	v.done(state.Malformed, "", commands.Type_REQUEST_TENANT_ACTION, &commands.RequestTenantAction{})

@@ -220,6 +220,9 @@ const (
 
 	TenantChange  Action = "tenant.change"
 	TenantCreate  Action = "tenant.create"
+	TenantKey     Action = "tenant.key"
+	TenantLock    Action = "tenant.lock"
+	TenantUnlock  Action = "tenant.unlock"
 	TenantDelete  Action = "tenant.delete"
 	ProviderTest  Action = "tenant.provider.test"
 	TenantSuspend Action = "tenant.suspend"
@@ -443,12 +446,15 @@ var actionDescriptions = []actionDescription{
 	{action: TenantImport, text: "a tenant was imported from another cluster", since: 5},
 	{action: TenantImportAbandon, text: "an unfinished import of a tenant was abandoned", since: 5},
 	{action: TenantImportBegin, text: "the import of a tenant was started or continued", since: 5},
+	{action: TenantKey, since: 5, text: "the key in the HSM that protects a tenant was set, changed or removed, or now protects all its people"},
+	{action: TenantLock, since: 5, text: "a node locked a tenant, because its key in the HSM was withdrawn"},
 	{action: ProviderTest, text: "the settings of an identity provider were tried", since: 5},
 	{action: TenantRequest, text: "the export or deletion of a tenant was requested", since: 5},
 	{action: TenantRequestApprove, text: "the export or deletion of a tenant was approved by a second person", since: 5},
 	{action: TenantRequestWithdraw, text: "a request to export or delete a tenant was withdrawn", since: 5},
 	{action: TenantResume, text: "a suspended tenant was resumed", since: 5},
 	{action: TenantSuspend, text: "a tenant was suspended"},
+	{action: TenantUnlock, since: 5, text: "a node unlocked a tenant, because its key in the HSM is back"},
 	{action: TierChange, text: "the storage tier was enabled, changed or disabled", category: CategorySettings, since: 5},
 	{action: TierDelete, text: "pictures were deleted from the storage tier", since: 5},
 	{action: TierMove, text: "pictures were moved to the storage tier or back", since: 5},

@@ -118,6 +118,8 @@ const (
 	Type_ADVANCE_CHALLENGE       Type = 186 // a try starts or ends, or a step was answered
 	Type_ATTEND                  Type = 187 // staff vouch that the customer is with them
 	Type_SET_QUOTA               Type = 92  // how much a tenant may use
+	Type_SET_TENANT_KEY          Type = 203 // the key in the HSM that protects a tenant
+	Type_NOTE_PROTECTED          Type = 204 // all its people's keys need that key
 	Type_SET_TARIFF              Type = 157 // the prices from which a tenant's costs are estimated
 	Type_SUSPEND_TENANT          Type = 215 // or resume it
 	Type_REQUEST_TENANT_ACTION   Type = 216 // its export or deletion awaits approval
@@ -236,6 +238,8 @@ var (
 		186: "ADVANCE_CHALLENGE",
 		187: "ATTEND",
 		92:  "SET_QUOTA",
+		203: "SET_TENANT_KEY",
+		204: "NOTE_PROTECTED",
 		157: "SET_TARIFF",
 		215: "SUSPEND_TENANT",
 		216: "REQUEST_TENANT_ACTION",
@@ -351,6 +355,8 @@ var (
 		"ADVANCE_CHALLENGE":       186,
 		"ATTEND":                  187,
 		"SET_QUOTA":               92,
+		"SET_TENANT_KEY":          203,
+		"NOTE_PROTECTED":          204,
 		"SET_TARIFF":              157,
 		"SUSPEND_TENANT":          215,
 		"REQUEST_TENANT_ACTION":   216,
@@ -5659,6 +5665,187 @@ func (x *TrustVersion) GetApprovedNs() int64 {
 	return 0
 }
 
+// The key in the HSM that protects a tenant.
+type HSMKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Label         string                 `protobuf:"bytes,1,opt,name=label,proto3" json:"label,omitempty"`
+	Secret        []byte                 `protobuf:"bytes,2,opt,name=secret,proto3" json:"secret,omitempty"`                            // the tenant's secret, encrypted by that key
+	SinceNs       int64                  `protobuf:"varint,3,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"`          // when the protection was turned on; set by the state
+	SubjectsNs    int64                  `protobuf:"varint,4,opt,name=subjects_ns,json=subjectsNs,proto3" json:"subjects_ns,omitempty"` // since when every subject's key needs the secret; set by the state
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HSMKey) Reset() {
+	*x = HSMKey{}
+	mi := &file_command_proto_msgTypes[81]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HSMKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HSMKey) ProtoMessage() {}
+
+func (x *HSMKey) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[81]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HSMKey.ProtoReflect.Descriptor instead.
+func (*HSMKey) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{81}
+}
+
+func (x *HSMKey) GetLabel() string {
+	if x != nil {
+		return x.Label
+	}
+	return ""
+}
+
+func (x *HSMKey) GetSecret() []byte {
+	if x != nil {
+		return x.Secret
+	}
+	return nil
+}
+
+func (x *HSMKey) GetSinceNs() int64 {
+	if x != nil {
+		return x.SinceNs
+	}
+	return 0
+}
+
+func (x *HSMKey) GetSubjectsNs() int64 {
+	if x != nil {
+		return x.SubjectsNs
+	}
+	return 0
+}
+
+type SetTenantKey struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	HsmKey        *HSMKey                `protobuf:"bytes,1,opt,name=hsm_key,json=hsmKey,proto3" json:"hsm_key,omitempty"` // none: the protection is turned off
+	Key           []byte                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`                     // replaces Tenant.key
+	Before        []byte                 `protobuf:"bytes,3,opt,name=before,proto3" json:"before,omitempty"`               // Tenant.key, as the proposer read it
+	Rotated       bool                   `protobuf:"varint,4,opt,name=rotated,proto3" json:"rotated,omitempty"`            // key has a new version
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTenantKey) Reset() {
+	*x = SetTenantKey{}
+	mi := &file_command_proto_msgTypes[82]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTenantKey) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTenantKey) ProtoMessage() {}
+
+func (x *SetTenantKey) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[82]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTenantKey.ProtoReflect.Descriptor instead.
+func (*SetTenantKey) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{82}
+}
+
+func (x *SetTenantKey) GetHsmKey() *HSMKey {
+	if x != nil {
+		return x.HsmKey
+	}
+	return nil
+}
+
+func (x *SetTenantKey) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *SetTenantKey) GetBefore() []byte {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *SetTenantKey) GetRotated() bool {
+	if x != nil {
+		return x.Rotated
+	}
+	return false
+}
+
+type NoteProtected struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SinceNs       int64                  `protobuf:"varint,1,opt,name=since_ns,json=sinceNs,proto3" json:"since_ns,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NoteProtected) Reset() {
+	*x = NoteProtected{}
+	mi := &file_command_proto_msgTypes[83]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NoteProtected) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NoteProtected) ProtoMessage() {}
+
+func (x *NoteProtected) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[83]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NoteProtected.ProtoReflect.Descriptor instead.
+func (*NoteProtected) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{83}
+}
+
+func (x *NoteProtected) GetSinceNs() int64 {
+	if x != nil {
+		return x.SinceNs
+	}
+	return 0
+}
+
 type SetTariff struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Tariff        *Tariff                `protobuf:"bytes,1,opt,name=tariff,proto3" json:"tariff,omitempty"`
@@ -5668,7 +5855,7 @@ type SetTariff struct {
 
 func (x *SetTariff) Reset() {
 	*x = SetTariff{}
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5680,7 +5867,7 @@ func (x *SetTariff) String() string {
 func (*SetTariff) ProtoMessage() {}
 
 func (x *SetTariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[81]
+	mi := &file_command_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5693,7 +5880,7 @@ func (x *SetTariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTariff.ProtoReflect.Descriptor instead.
 func (*SetTariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{81}
+	return file_command_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *SetTariff) GetTariff() *Tariff {
@@ -5713,7 +5900,7 @@ type SuspendTenant struct {
 
 func (x *SuspendTenant) Reset() {
 	*x = SuspendTenant{}
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5725,7 +5912,7 @@ func (x *SuspendTenant) String() string {
 func (*SuspendTenant) ProtoMessage() {}
 
 func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[82]
+	mi := &file_command_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5738,7 +5925,7 @@ func (x *SuspendTenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SuspendTenant.ProtoReflect.Descriptor instead.
 func (*SuspendTenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{82}
+	return file_command_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *SuspendTenant) GetTenant() string {
@@ -5765,7 +5952,7 @@ type RequestTenantAction struct {
 
 func (x *RequestTenantAction) Reset() {
 	*x = RequestTenantAction{}
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5777,7 +5964,7 @@ func (x *RequestTenantAction) String() string {
 func (*RequestTenantAction) ProtoMessage() {}
 
 func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[83]
+	mi := &file_command_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5790,7 +5977,7 @@ func (x *RequestTenantAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RequestTenantAction.ProtoReflect.Descriptor instead.
 func (*RequestTenantAction) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{83}
+	return file_command_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *RequestTenantAction) GetTenant() string {
@@ -5818,7 +6005,7 @@ type SettleTenantRequest struct {
 
 func (x *SettleTenantRequest) Reset() {
 	*x = SettleTenantRequest{}
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5830,7 +6017,7 @@ func (x *SettleTenantRequest) String() string {
 func (*SettleTenantRequest) ProtoMessage() {}
 
 func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[84]
+	mi := &file_command_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5843,7 +6030,7 @@ func (x *SettleTenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleTenantRequest.ProtoReflect.Descriptor instead.
 func (*SettleTenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{84}
+	return file_command_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *SettleTenantRequest) GetTenant() string {
@@ -5886,7 +6073,7 @@ type TenantRequest struct {
 
 func (x *TenantRequest) Reset() {
 	*x = TenantRequest{}
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5898,7 +6085,7 @@ func (x *TenantRequest) String() string {
 func (*TenantRequest) ProtoMessage() {}
 
 func (x *TenantRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[85]
+	mi := &file_command_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5911,7 +6098,7 @@ func (x *TenantRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantRequest.ProtoReflect.Descriptor instead.
 func (*TenantRequest) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{85}
+	return file_command_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *TenantRequest) GetId() string {
@@ -5998,7 +6185,7 @@ type RecordExport struct {
 
 func (x *RecordExport) Reset() {
 	*x = RecordExport{}
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6010,7 +6197,7 @@ func (x *RecordExport) String() string {
 func (*RecordExport) ProtoMessage() {}
 
 func (x *RecordExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[86]
+	mi := &file_command_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6023,7 +6210,7 @@ func (x *RecordExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordExport.ProtoReflect.Descriptor instead.
 func (*RecordExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{86}
+	return file_command_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *RecordExport) GetTenant() string {
@@ -6074,7 +6261,7 @@ type ExportPoint struct {
 
 func (x *ExportPoint) Reset() {
 	*x = ExportPoint{}
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6086,7 +6273,7 @@ func (x *ExportPoint) String() string {
 func (*ExportPoint) ProtoMessage() {}
 
 func (x *ExportPoint) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[87]
+	mi := &file_command_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6099,7 +6286,7 @@ func (x *ExportPoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportPoint.ProtoReflect.Descriptor instead.
 func (*ExportPoint) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{87}
+	return file_command_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *ExportPoint) GetIndex() uint64 {
@@ -6145,7 +6332,7 @@ type TenantExport struct {
 
 func (x *TenantExport) Reset() {
 	*x = TenantExport{}
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6157,7 +6344,7 @@ func (x *TenantExport) String() string {
 func (*TenantExport) ProtoMessage() {}
 
 func (x *TenantExport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[88]
+	mi := &file_command_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6170,7 +6357,7 @@ func (x *TenantExport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantExport.ProtoReflect.Descriptor instead.
 func (*TenantExport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{88}
+	return file_command_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *TenantExport) GetId() string {
@@ -6232,7 +6419,7 @@ type TenantDeletion struct {
 
 func (x *TenantDeletion) Reset() {
 	*x = TenantDeletion{}
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6244,7 +6431,7 @@ func (x *TenantDeletion) String() string {
 func (*TenantDeletion) ProtoMessage() {}
 
 func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[89]
+	mi := &file_command_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6257,7 +6444,7 @@ func (x *TenantDeletion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TenantDeletion.ProtoReflect.Descriptor instead.
 func (*TenantDeletion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{89}
+	return file_command_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *TenantDeletion) GetAtNs() int64 {
@@ -6331,7 +6518,7 @@ type Tariff struct {
 
 func (x *Tariff) Reset() {
 	*x = Tariff{}
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6343,7 +6530,7 @@ func (x *Tariff) String() string {
 func (*Tariff) ProtoMessage() {}
 
 func (x *Tariff) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[90]
+	mi := &file_command_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6356,7 +6543,7 @@ func (x *Tariff) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tariff.ProtoReflect.Descriptor instead.
 func (*Tariff) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{90}
+	return file_command_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *Tariff) GetCurrency() string {
@@ -6413,7 +6600,7 @@ type ImportList struct {
 
 func (x *ImportList) Reset() {
 	*x = ImportList{}
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6425,7 +6612,7 @@ func (x *ImportList) String() string {
 func (*ImportList) ProtoMessage() {}
 
 func (x *ImportList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[91]
+	mi := &file_command_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6438,7 +6625,7 @@ func (x *ImportList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportList.ProtoReflect.Descriptor instead.
 func (*ImportList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{91}
+	return file_command_proto_rawDescGZIP(), []int{94}
 }
 
 func (x *ImportList) GetList() string {
@@ -6479,7 +6666,7 @@ type ActivateList struct {
 
 func (x *ActivateList) Reset() {
 	*x = ActivateList{}
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6491,7 +6678,7 @@ func (x *ActivateList) String() string {
 func (*ActivateList) ProtoMessage() {}
 
 func (x *ActivateList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[92]
+	mi := &file_command_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6504,7 +6691,7 @@ func (x *ActivateList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateList.ProtoReflect.Descriptor instead.
 func (*ActivateList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{92}
+	return file_command_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *ActivateList) GetList() string {
@@ -6533,7 +6720,7 @@ type UndoList struct {
 
 func (x *UndoList) Reset() {
 	*x = UndoList{}
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6545,7 +6732,7 @@ func (x *UndoList) String() string {
 func (*UndoList) ProtoMessage() {}
 
 func (x *UndoList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[93]
+	mi := &file_command_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6558,7 +6745,7 @@ func (x *UndoList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoList.ProtoReflect.Descriptor instead.
 func (*UndoList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{93}
+	return file_command_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *UndoList) GetList() string {
@@ -6598,7 +6785,7 @@ type RemoveList struct {
 
 func (x *RemoveList) Reset() {
 	*x = RemoveList{}
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6610,7 +6797,7 @@ func (x *RemoveList) String() string {
 func (*RemoveList) ProtoMessage() {}
 
 func (x *RemoveList) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[94]
+	mi := &file_command_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6623,7 +6810,7 @@ func (x *RemoveList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveList.ProtoReflect.Descriptor instead.
 func (*RemoveList) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{94}
+	return file_command_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RemoveList) GetList() string {
@@ -6655,7 +6842,7 @@ type ScreeningRecord struct {
 
 func (x *ScreeningRecord) Reset() {
 	*x = ScreeningRecord{}
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6667,7 +6854,7 @@ func (x *ScreeningRecord) String() string {
 func (*ScreeningRecord) ProtoMessage() {}
 
 func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[95]
+	mi := &file_command_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6680,7 +6867,7 @@ func (x *ScreeningRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScreeningRecord.ProtoReflect.Descriptor instead.
 func (*ScreeningRecord) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{95}
+	return file_command_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *ScreeningRecord) GetList() string {
@@ -6786,7 +6973,7 @@ type JudgeHits struct {
 
 func (x *JudgeHits) Reset() {
 	*x = JudgeHits{}
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6798,7 +6985,7 @@ func (x *JudgeHits) String() string {
 func (*JudgeHits) ProtoMessage() {}
 
 func (x *JudgeHits) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[96]
+	mi := &file_command_proto_msgTypes[99]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6811,7 +6998,7 @@ func (x *JudgeHits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHits.ProtoReflect.Descriptor instead.
 func (*JudgeHits) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{96}
+	return file_command_proto_rawDescGZIP(), []int{99}
 }
 
 func (x *JudgeHits) GetSession() string {
@@ -6853,7 +7040,7 @@ type EntryRef struct {
 
 func (x *EntryRef) Reset() {
 	*x = EntryRef{}
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6865,7 +7052,7 @@ func (x *EntryRef) String() string {
 func (*EntryRef) ProtoMessage() {}
 
 func (x *EntryRef) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[97]
+	mi := &file_command_proto_msgTypes[100]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6878,7 +7065,7 @@ func (x *EntryRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryRef.ProtoReflect.Descriptor instead.
 func (*EntryRef) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{97}
+	return file_command_proto_rawDescGZIP(), []int{100}
 }
 
 func (x *EntryRef) GetList() string {
@@ -6907,7 +7094,7 @@ type JudgeHit struct {
 
 func (x *JudgeHit) Reset() {
 	*x = JudgeHit{}
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6919,7 +7106,7 @@ func (x *JudgeHit) String() string {
 func (*JudgeHit) ProtoMessage() {}
 
 func (x *JudgeHit) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[98]
+	mi := &file_command_proto_msgTypes[101]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6932,7 +7119,7 @@ func (x *JudgeHit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JudgeHit.ProtoReflect.Descriptor instead.
 func (*JudgeHit) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{98}
+	return file_command_proto_rawDescGZIP(), []int{101}
 }
 
 func (x *JudgeHit) GetList() string {
@@ -6983,7 +7170,7 @@ type RepeatScreening struct {
 
 func (x *RepeatScreening) Reset() {
 	*x = RepeatScreening{}
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6995,7 +7182,7 @@ func (x *RepeatScreening) String() string {
 func (*RepeatScreening) ProtoMessage() {}
 
 func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[99]
+	mi := &file_command_proto_msgTypes[102]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7008,7 +7195,7 @@ func (x *RepeatScreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RepeatScreening.ProtoReflect.Descriptor instead.
 func (*RepeatScreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{99}
+	return file_command_proto_rawDescGZIP(), []int{102}
 }
 
 func (x *RepeatScreening) GetList() string {
@@ -7109,7 +7296,7 @@ type FullRescreening struct {
 
 func (x *FullRescreening) Reset() {
 	*x = FullRescreening{}
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7121,7 +7308,7 @@ func (x *FullRescreening) String() string {
 func (*FullRescreening) ProtoMessage() {}
 
 func (x *FullRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[100]
+	mi := &file_command_proto_msgTypes[103]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7134,7 +7321,7 @@ func (x *FullRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FullRescreening.ProtoReflect.Descriptor instead.
 func (*FullRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{100}
+	return file_command_proto_rawDescGZIP(), []int{103}
 }
 
 func (x *FullRescreening) GetMatcher() uint32 {
@@ -7235,7 +7422,7 @@ type RescreeningPreview struct {
 
 func (x *RescreeningPreview) Reset() {
 	*x = RescreeningPreview{}
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7247,7 +7434,7 @@ func (x *RescreeningPreview) String() string {
 func (*RescreeningPreview) ProtoMessage() {}
 
 func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[101]
+	mi := &file_command_proto_msgTypes[104]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7260,7 +7447,7 @@ func (x *RescreeningPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescreeningPreview.ProtoReflect.Descriptor instead.
 func (*RescreeningPreview) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{101}
+	return file_command_proto_rawDescGZIP(), []int{104}
 }
 
 func (x *RescreeningPreview) GetCompared() uint64 {
@@ -7310,7 +7497,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7322,7 +7509,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[102]
+	mi := &file_command_proto_msgTypes[105]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7335,7 +7522,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{102}
+	return file_command_proto_rawDescGZIP(), []int{105}
 }
 
 func (x *AlertCount) GetList() string {
@@ -7378,7 +7565,7 @@ type ControlRescreening struct {
 
 func (x *ControlRescreening) Reset() {
 	*x = ControlRescreening{}
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7390,7 +7577,7 @@ func (x *ControlRescreening) String() string {
 func (*ControlRescreening) ProtoMessage() {}
 
 func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[103]
+	mi := &file_command_proto_msgTypes[106]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7403,7 +7590,7 @@ func (x *ControlRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControlRescreening.ProtoReflect.Descriptor instead.
 func (*ControlRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{103}
+	return file_command_proto_rawDescGZIP(), []int{106}
 }
 
 func (x *ControlRescreening) GetMatcher() uint32 {
@@ -7453,7 +7640,7 @@ type AdvanceRescreening struct {
 
 func (x *AdvanceRescreening) Reset() {
 	*x = AdvanceRescreening{}
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7465,7 +7652,7 @@ func (x *AdvanceRescreening) String() string {
 func (*AdvanceRescreening) ProtoMessage() {}
 
 func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[104]
+	mi := &file_command_proto_msgTypes[107]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7478,7 +7665,7 @@ func (x *AdvanceRescreening) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdvanceRescreening.ProtoReflect.Descriptor instead.
 func (*AdvanceRescreening) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{104}
+	return file_command_proto_rawDescGZIP(), []int{107}
 }
 
 func (x *AdvanceRescreening) GetMatcher() uint32 {
@@ -7564,7 +7751,7 @@ type MonitorCustomers struct {
 
 func (x *MonitorCustomers) Reset() {
 	*x = MonitorCustomers{}
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7576,7 +7763,7 @@ func (x *MonitorCustomers) String() string {
 func (*MonitorCustomers) ProtoMessage() {}
 
 func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[105]
+	mi := &file_command_proto_msgTypes[108]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7589,7 +7776,7 @@ func (x *MonitorCustomers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitorCustomers.ProtoReflect.Descriptor instead.
 func (*MonitorCustomers) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{105}
+	return file_command_proto_rawDescGZIP(), []int{108}
 }
 
 func (x *MonitorCustomers) GetCustomers() []*MonitoredCustomer {
@@ -7632,7 +7819,7 @@ type MonitoredCustomer struct {
 
 func (x *MonitoredCustomer) Reset() {
 	*x = MonitoredCustomer{}
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7644,7 +7831,7 @@ func (x *MonitoredCustomer) String() string {
 func (*MonitoredCustomer) ProtoMessage() {}
 
 func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[106]
+	mi := &file_command_proto_msgTypes[109]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7657,7 +7844,7 @@ func (x *MonitoredCustomer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MonitoredCustomer.ProtoReflect.Descriptor instead.
 func (*MonitoredCustomer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{106}
+	return file_command_proto_rawDescGZIP(), []int{109}
 }
 
 func (x *MonitoredCustomer) GetSubject() *Subject {
@@ -7697,7 +7884,7 @@ type EndMonitoring struct {
 
 func (x *EndMonitoring) Reset() {
 	*x = EndMonitoring{}
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7709,7 +7896,7 @@ func (x *EndMonitoring) String() string {
 func (*EndMonitoring) ProtoMessage() {}
 
 func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[107]
+	mi := &file_command_proto_msgTypes[110]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7722,7 +7909,7 @@ func (x *EndMonitoring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndMonitoring.ProtoReflect.Descriptor instead.
 func (*EndMonitoring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{107}
+	return file_command_proto_rawDescGZIP(), []int{110}
 }
 
 func (x *EndMonitoring) GetSession() string {
@@ -7741,7 +7928,7 @@ type RenewShards struct {
 
 func (x *RenewShards) Reset() {
 	*x = RenewShards{}
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7753,7 +7940,7 @@ func (x *RenewShards) String() string {
 func (*RenewShards) ProtoMessage() {}
 
 func (x *RenewShards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[108]
+	mi := &file_command_proto_msgTypes[111]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7766,7 +7953,7 @@ func (x *RenewShards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenewShards.ProtoReflect.Descriptor instead.
 func (*RenewShards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{108}
+	return file_command_proto_rawDescGZIP(), []int{111}
 }
 
 func (x *RenewShards) GetRenewal() *Renewal {
@@ -7787,7 +7974,7 @@ type RewrapSubjects struct {
 
 func (x *RewrapSubjects) Reset() {
 	*x = RewrapSubjects{}
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7799,7 +7986,7 @@ func (x *RewrapSubjects) String() string {
 func (*RewrapSubjects) ProtoMessage() {}
 
 func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[109]
+	mi := &file_command_proto_msgTypes[112]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7812,7 +7999,7 @@ func (x *RewrapSubjects) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RewrapSubjects.ProtoReflect.Descriptor instead.
 func (*RewrapSubjects) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{109}
+	return file_command_proto_rawDescGZIP(), []int{112}
 }
 
 func (x *RewrapSubjects) GetRenewal() uint64 {
@@ -7846,7 +8033,7 @@ type Rewrapped struct {
 
 func (x *Rewrapped) Reset() {
 	*x = Rewrapped{}
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7858,7 +8045,7 @@ func (x *Rewrapped) String() string {
 func (*Rewrapped) ProtoMessage() {}
 
 func (x *Rewrapped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[110]
+	mi := &file_command_proto_msgTypes[113]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7871,7 +8058,7 @@ func (x *Rewrapped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rewrapped.ProtoReflect.Descriptor instead.
 func (*Rewrapped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{110}
+	return file_command_proto_rawDescGZIP(), []int{113}
 }
 
 func (x *Rewrapped) GetId() string {
@@ -7897,7 +8084,7 @@ type EndRenewal struct {
 
 func (x *EndRenewal) Reset() {
 	*x = EndRenewal{}
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7909,7 +8096,7 @@ func (x *EndRenewal) String() string {
 func (*EndRenewal) ProtoMessage() {}
 
 func (x *EndRenewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[111]
+	mi := &file_command_proto_msgTypes[114]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7922,7 +8109,7 @@ func (x *EndRenewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndRenewal.ProtoReflect.Descriptor instead.
 func (*EndRenewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{111}
+	return file_command_proto_rawDescGZIP(), []int{114}
 }
 
 func (x *EndRenewal) GetRenewal() uint64 {
@@ -7944,7 +8131,7 @@ type ReserveLogin struct {
 
 func (x *ReserveLogin) Reset() {
 	*x = ReserveLogin{}
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7956,7 +8143,7 @@ func (x *ReserveLogin) String() string {
 func (*ReserveLogin) ProtoMessage() {}
 
 func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[112]
+	mi := &file_command_proto_msgTypes[115]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7969,7 +8156,7 @@ func (x *ReserveLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveLogin.ProtoReflect.Descriptor instead.
 func (*ReserveLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{112}
+	return file_command_proto_rawDescGZIP(), []int{115}
 }
 
 func (x *ReserveLogin) GetToken() string {
@@ -8013,7 +8200,7 @@ type SettleLogin struct {
 
 func (x *SettleLogin) Reset() {
 	*x = SettleLogin{}
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8025,7 +8212,7 @@ func (x *SettleLogin) String() string {
 func (*SettleLogin) ProtoMessage() {}
 
 func (x *SettleLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[113]
+	mi := &file_command_proto_msgTypes[116]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8038,7 +8225,7 @@ func (x *SettleLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleLogin.ProtoReflect.Descriptor instead.
 func (*SettleLogin) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{113}
+	return file_command_proto_rawDescGZIP(), []int{116}
 }
 
 func (x *SettleLogin) GetToken() string {
@@ -8077,7 +8264,7 @@ type ResetLogins struct {
 
 func (x *ResetLogins) Reset() {
 	*x = ResetLogins{}
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8089,7 +8276,7 @@ func (x *ResetLogins) String() string {
 func (*ResetLogins) ProtoMessage() {}
 
 func (x *ResetLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[114]
+	mi := &file_command_proto_msgTypes[117]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8102,7 +8289,7 @@ func (x *ResetLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetLogins.ProtoReflect.Descriptor instead.
 func (*ResetLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{114}
+	return file_command_proto_rawDescGZIP(), []int{117}
 }
 
 // HSMLogins lists the tokens with failed or unresolved logins.
@@ -8115,7 +8302,7 @@ type HSMLogins struct {
 
 func (x *HSMLogins) Reset() {
 	*x = HSMLogins{}
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8127,7 +8314,7 @@ func (x *HSMLogins) String() string {
 func (*HSMLogins) ProtoMessage() {}
 
 func (x *HSMLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[115]
+	mi := &file_command_proto_msgTypes[118]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8140,7 +8327,7 @@ func (x *HSMLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HSMLogins.ProtoReflect.Descriptor instead.
 func (*HSMLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{115}
+	return file_command_proto_rawDescGZIP(), []int{118}
 }
 
 func (x *HSMLogins) GetTokens() []*TokenLogins {
@@ -8163,7 +8350,7 @@ type TokenLogins struct {
 
 func (x *TokenLogins) Reset() {
 	*x = TokenLogins{}
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8175,7 +8362,7 @@ func (x *TokenLogins) String() string {
 func (*TokenLogins) ProtoMessage() {}
 
 func (x *TokenLogins) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[116]
+	mi := &file_command_proto_msgTypes[119]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8188,7 +8375,7 @@ func (x *TokenLogins) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenLogins.ProtoReflect.Descriptor instead.
 func (*TokenLogins) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{116}
+	return file_command_proto_rawDescGZIP(), []int{119}
 }
 
 func (x *TokenLogins) GetToken() string {
@@ -8236,7 +8423,7 @@ type NoteWiped struct {
 
 func (x *NoteWiped) Reset() {
 	*x = NoteWiped{}
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8248,7 +8435,7 @@ func (x *NoteWiped) String() string {
 func (*NoteWiped) ProtoMessage() {}
 
 func (x *NoteWiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[117]
+	mi := &file_command_proto_msgTypes[120]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8261,7 +8448,7 @@ func (x *NoteWiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteWiped.ProtoReflect.Descriptor instead.
 func (*NoteWiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{117}
+	return file_command_proto_rawDescGZIP(), []int{120}
 }
 
 func (x *NoteWiped) GetNode() string {
@@ -8286,7 +8473,7 @@ type RotateKeys struct {
 
 func (x *RotateKeys) Reset() {
 	*x = RotateKeys{}
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8298,7 +8485,7 @@ func (x *RotateKeys) String() string {
 func (*RotateKeys) ProtoMessage() {}
 
 func (x *RotateKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[118]
+	mi := &file_command_proto_msgTypes[121]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8311,7 +8498,7 @@ func (x *RotateKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeys.ProtoReflect.Descriptor instead.
 func (*RotateKeys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{118}
+	return file_command_proto_rawDescGZIP(), []int{121}
 }
 
 type Reseal struct {
@@ -8323,7 +8510,7 @@ type Reseal struct {
 
 func (x *Reseal) Reset() {
 	*x = Reseal{}
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8335,7 +8522,7 @@ func (x *Reseal) String() string {
 func (*Reseal) ProtoMessage() {}
 
 func (x *Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[119]
+	mi := &file_command_proto_msgTypes[122]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8348,7 +8535,7 @@ func (x *Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reseal.ProtoReflect.Descriptor instead.
 func (*Reseal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{119}
+	return file_command_proto_rawDescGZIP(), []int{122}
 }
 
 func (x *Reseal) GetRows() []*Resealed {
@@ -8371,7 +8558,7 @@ type Resealed struct {
 
 func (x *Resealed) Reset() {
 	*x = Resealed{}
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8383,7 +8570,7 @@ func (x *Resealed) String() string {
 func (*Resealed) ProtoMessage() {}
 
 func (x *Resealed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[120]
+	mi := &file_command_proto_msgTypes[123]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8396,7 +8583,7 @@ func (x *Resealed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resealed.ProtoReflect.Descriptor instead.
 func (*Resealed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{120}
+	return file_command_proto_rawDescGZIP(), []int{123}
 }
 
 func (x *Resealed) GetTable() string {
@@ -8445,7 +8632,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8457,7 +8644,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[121]
+	mi := &file_command_proto_msgTypes[124]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8470,7 +8657,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{121}
+	return file_command_proto_rawDescGZIP(), []int{124}
 }
 
 func (x *Answer) GetIndex() uint64 {
@@ -8545,6 +8732,7 @@ type Tenant struct {
 	Test             string                 `protobuf:"bytes,5,opt,name=test,proto3" json:"test,omitempty"`                                                       // specimens, load; empty: of real customers
 	Imported         *TenantOrigin          `protobuf:"bytes,190,opt,name=imported,proto3" json:"imported,omitempty"`                                             // absent: it was created in this cluster
 	KeyNs            int64                  `protobuf:"varint,61,opt,name=key_ns,json=keyNs,proto3" json:"key_ns,omitempty"`                                      // when it got its key; 0: created_ns
+	HsmKey           *HSMKey                `protobuf:"bytes,154,opt,name=hsm_key,json=hsmKey,proto3" json:"hsm_key,omitempty"`                                   // set by the state
 	SameCreatorNs    int64                  `protobuf:"varint,62,opt,name=same_creator_ns,json=sameCreatorNs,proto3" json:"same_creator_ns,omitempty"`            // time of the last four-eyes approval by two new credentials with one creator; set by the state
 	Connectors       []*ConnectorSecrets    `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                          // set by the state
 	Tariff           *Tariff                `protobuf:"bytes,93,opt,name=tariff,proto3" json:"tariff,omitempty"`                                                  // set by the state
@@ -8562,7 +8750,7 @@ type Tenant struct {
 
 func (x *Tenant) Reset() {
 	*x = Tenant{}
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8574,7 +8762,7 @@ func (x *Tenant) String() string {
 func (*Tenant) ProtoMessage() {}
 
 func (x *Tenant) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[122]
+	mi := &file_command_proto_msgTypes[125]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8587,7 +8775,7 @@ func (x *Tenant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenant.ProtoReflect.Descriptor instead.
 func (*Tenant) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{122}
+	return file_command_proto_rawDescGZIP(), []int{125}
 }
 
 func (x *Tenant) GetId() string {
@@ -8637,6 +8825,13 @@ func (x *Tenant) GetKeyNs() int64 {
 		return x.KeyNs
 	}
 	return 0
+}
+
+func (x *Tenant) GetHsmKey() *HSMKey {
+	if x != nil {
+		return x.HsmKey
+	}
+	return nil
 }
 
 func (x *Tenant) GetSameCreatorNs() int64 {
@@ -8739,7 +8934,7 @@ type Client struct {
 
 func (x *Client) Reset() {
 	*x = Client{}
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8751,7 +8946,7 @@ func (x *Client) String() string {
 func (*Client) ProtoMessage() {}
 
 func (x *Client) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[123]
+	mi := &file_command_proto_msgTypes[126]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8764,7 +8959,7 @@ func (x *Client) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Client.ProtoReflect.Descriptor instead.
 func (*Client) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{123}
+	return file_command_proto_rawDescGZIP(), []int{126}
 }
 
 func (x *Client) GetId() string {
@@ -8876,7 +9071,7 @@ type Issuer struct {
 
 func (x *Issuer) Reset() {
 	*x = Issuer{}
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8888,7 +9083,7 @@ func (x *Issuer) String() string {
 func (*Issuer) ProtoMessage() {}
 
 func (x *Issuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[124]
+	mi := &file_command_proto_msgTypes[127]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8901,7 +9096,7 @@ func (x *Issuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Issuer.ProtoReflect.Descriptor instead.
 func (*Issuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{124}
+	return file_command_proto_rawDescGZIP(), []int{127}
 }
 
 func (x *Issuer) GetId() string {
@@ -8942,7 +9137,7 @@ type Subject struct {
 
 func (x *Subject) Reset() {
 	*x = Subject{}
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -8954,7 +9149,7 @@ func (x *Subject) String() string {
 func (*Subject) ProtoMessage() {}
 
 func (x *Subject) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[125]
+	mi := &file_command_proto_msgTypes[128]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -8967,7 +9162,7 @@ func (x *Subject) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Subject.ProtoReflect.Descriptor instead.
 func (*Subject) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{125}
+	return file_command_proto_rawDescGZIP(), []int{128}
 }
 
 func (x *Subject) GetId() string {
@@ -9094,7 +9289,7 @@ type Renewal struct {
 
 func (x *Renewal) Reset() {
 	*x = Renewal{}
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9106,7 +9301,7 @@ func (x *Renewal) String() string {
 func (*Renewal) ProtoMessage() {}
 
 func (x *Renewal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[126]
+	mi := &file_command_proto_msgTypes[129]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9119,7 +9314,7 @@ func (x *Renewal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Renewal.ProtoReflect.Descriptor instead.
 func (*Renewal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{126}
+	return file_command_proto_rawDescGZIP(), []int{129}
 }
 
 func (x *Renewal) GetId() uint64 {
@@ -9190,7 +9385,7 @@ type Shards struct {
 
 func (x *Shards) Reset() {
 	*x = Shards{}
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9202,7 +9397,7 @@ func (x *Shards) String() string {
 func (*Shards) ProtoMessage() {}
 
 func (x *Shards) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[127]
+	mi := &file_command_proto_msgTypes[130]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9215,7 +9410,7 @@ func (x *Shards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shards.ProtoReflect.Descriptor instead.
 func (*Shards) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{127}
+	return file_command_proto_rawDescGZIP(), []int{130}
 }
 
 func (x *Shards) GetTenant() string {
@@ -9250,7 +9445,7 @@ type Wiped struct {
 
 func (x *Wiped) Reset() {
 	*x = Wiped{}
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9262,7 +9457,7 @@ func (x *Wiped) String() string {
 func (*Wiped) ProtoMessage() {}
 
 func (x *Wiped) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[128]
+	mi := &file_command_proto_msgTypes[131]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9275,7 +9470,7 @@ func (x *Wiped) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Wiped.ProtoReflect.Descriptor instead.
 func (*Wiped) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{128}
+	return file_command_proto_rawDescGZIP(), []int{131}
 }
 
 func (x *Wiped) GetNode() string {
@@ -9303,7 +9498,7 @@ type Consent struct {
 
 func (x *Consent) Reset() {
 	*x = Consent{}
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9315,7 +9510,7 @@ func (x *Consent) String() string {
 func (*Consent) ProtoMessage() {}
 
 func (x *Consent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[129]
+	mi := &file_command_proto_msgTypes[132]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9328,7 +9523,7 @@ func (x *Consent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Consent.ProtoReflect.Descriptor instead.
 func (*Consent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{129}
+	return file_command_proto_rawDescGZIP(), []int{132}
 }
 
 func (x *Consent) GetTextVersion() string {
@@ -9371,7 +9566,7 @@ type Ticket struct {
 
 func (x *Ticket) Reset() {
 	*x = Ticket{}
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9383,7 +9578,7 @@ func (x *Ticket) String() string {
 func (*Ticket) ProtoMessage() {}
 
 func (x *Ticket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[130]
+	mi := &file_command_proto_msgTypes[133]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9396,7 +9591,7 @@ func (x *Ticket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ticket.ProtoReflect.Descriptor instead.
 func (*Ticket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{130}
+	return file_command_proto_rawDescGZIP(), []int{133}
 }
 
 func (x *Ticket) GetLink() string {
@@ -9473,7 +9668,7 @@ type IssueLink struct {
 
 func (x *IssueLink) Reset() {
 	*x = IssueLink{}
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9485,7 +9680,7 @@ func (x *IssueLink) String() string {
 func (*IssueLink) ProtoMessage() {}
 
 func (x *IssueLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[131]
+	mi := &file_command_proto_msgTypes[134]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9498,7 +9693,7 @@ func (x *IssueLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssueLink.ProtoReflect.Descriptor instead.
 func (*IssueLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{131}
+	return file_command_proto_rawDescGZIP(), []int{134}
 }
 
 func (x *IssueLink) GetSession() string {
@@ -9533,7 +9728,7 @@ type RedeemLink struct {
 
 func (x *RedeemLink) Reset() {
 	*x = RedeemLink{}
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9545,7 +9740,7 @@ func (x *RedeemLink) String() string {
 func (*RedeemLink) ProtoMessage() {}
 
 func (x *RedeemLink) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[132]
+	mi := &file_command_proto_msgTypes[135]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9558,7 +9753,7 @@ func (x *RedeemLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedeemLink.ProtoReflect.Descriptor instead.
 func (*RedeemLink) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{132}
+	return file_command_proto_rawDescGZIP(), []int{135}
 }
 
 func (x *RedeemLink) GetSession() string {
@@ -9595,7 +9790,7 @@ type ChangeTicket struct {
 
 func (x *ChangeTicket) Reset() {
 	*x = ChangeTicket{}
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9607,7 +9802,7 @@ func (x *ChangeTicket) String() string {
 func (*ChangeTicket) ProtoMessage() {}
 
 func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[133]
+	mi := &file_command_proto_msgTypes[136]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9620,7 +9815,7 @@ func (x *ChangeTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeTicket.ProtoReflect.Descriptor instead.
 func (*ChangeTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{133}
+	return file_command_proto_rawDescGZIP(), []int{136}
 }
 
 func (x *ChangeTicket) GetSession() string {
@@ -9667,7 +9862,7 @@ type ExtendTicket struct {
 
 func (x *ExtendTicket) Reset() {
 	*x = ExtendTicket{}
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9679,7 +9874,7 @@ func (x *ExtendTicket) String() string {
 func (*ExtendTicket) ProtoMessage() {}
 
 func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[134]
+	mi := &file_command_proto_msgTypes[137]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9692,7 +9887,7 @@ func (x *ExtendTicket) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendTicket.ProtoReflect.Descriptor instead.
 func (*ExtendTicket) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{134}
+	return file_command_proto_rawDescGZIP(), []int{137}
 }
 
 func (x *ExtendTicket) GetSession() string {
@@ -9753,7 +9948,7 @@ type Session struct {
 
 func (x *Session) Reset() {
 	*x = Session{}
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -9765,7 +9960,7 @@ func (x *Session) String() string {
 func (*Session) ProtoMessage() {}
 
 func (x *Session) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[135]
+	mi := &file_command_proto_msgTypes[138]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -9778,7 +9973,7 @@ func (x *Session) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Session.ProtoReflect.Descriptor instead.
 func (*Session) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{135}
+	return file_command_proto_rawDescGZIP(), []int{138}
 }
 
 func (x *Session) GetId() string {
@@ -10103,7 +10298,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10115,7 +10310,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[136]
+	mi := &file_command_proto_msgTypes[139]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10128,7 +10323,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{136}
+	return file_command_proto_rawDescGZIP(), []int{139}
 }
 
 func (x *Evidence) GetId() string {
@@ -10234,7 +10429,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10246,7 +10441,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[137]
+	mi := &file_command_proto_msgTypes[140]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10259,7 +10454,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{137}
+	return file_command_proto_rawDescGZIP(), []int{140}
 }
 
 func (x *Result) GetSession() string {
@@ -10306,7 +10501,7 @@ type Template struct {
 
 func (x *Template) Reset() {
 	*x = Template{}
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10318,7 +10513,7 @@ func (x *Template) String() string {
 func (*Template) ProtoMessage() {}
 
 func (x *Template) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[138]
+	mi := &file_command_proto_msgTypes[141]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10331,7 +10526,7 @@ func (x *Template) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Template.ProtoReflect.Descriptor instead.
 func (*Template) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{138}
+	return file_command_proto_rawDescGZIP(), []int{141}
 }
 
 func (x *Template) GetSession() string {
@@ -10403,7 +10598,7 @@ type RecomputeTemplates struct {
 
 func (x *RecomputeTemplates) Reset() {
 	*x = RecomputeTemplates{}
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10415,7 +10610,7 @@ func (x *RecomputeTemplates) String() string {
 func (*RecomputeTemplates) ProtoMessage() {}
 
 func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[139]
+	mi := &file_command_proto_msgTypes[142]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10428,7 +10623,7 @@ func (x *RecomputeTemplates) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecomputeTemplates.ProtoReflect.Descriptor instead.
 func (*RecomputeTemplates) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{139}
+	return file_command_proto_rawDescGZIP(), []int{142}
 }
 
 func (x *RecomputeTemplates) GetMigration() uint64 {
@@ -10469,7 +10664,7 @@ type Recomputed struct {
 
 func (x *Recomputed) Reset() {
 	*x = Recomputed{}
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10481,7 +10676,7 @@ func (x *Recomputed) String() string {
 func (*Recomputed) ProtoMessage() {}
 
 func (x *Recomputed) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[140]
+	mi := &file_command_proto_msgTypes[143]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10494,7 +10689,7 @@ func (x *Recomputed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputed.ProtoReflect.Descriptor instead.
 func (*Recomputed) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{140}
+	return file_command_proto_rawDescGZIP(), []int{143}
 }
 
 func (x *Recomputed) GetEnrolled() uint64 {
@@ -10532,7 +10727,7 @@ type Migration struct {
 
 func (x *Migration) Reset() {
 	*x = Migration{}
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10544,7 +10739,7 @@ func (x *Migration) String() string {
 func (*Migration) ProtoMessage() {}
 
 func (x *Migration) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[141]
+	mi := &file_command_proto_msgTypes[144]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10557,7 +10752,7 @@ func (x *Migration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Migration.ProtoReflect.Descriptor instead.
 func (*Migration) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{141}
+	return file_command_proto_rawDescGZIP(), []int{144}
 }
 
 func (x *Migration) GetId() uint64 {
@@ -10636,7 +10831,7 @@ type Recomputation struct {
 
 func (x *Recomputation) Reset() {
 	*x = Recomputation{}
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10648,7 +10843,7 @@ func (x *Recomputation) String() string {
 func (*Recomputation) ProtoMessage() {}
 
 func (x *Recomputation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[142]
+	mi := &file_command_proto_msgTypes[145]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10661,7 +10856,7 @@ func (x *Recomputation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recomputation.ProtoReflect.Descriptor instead.
 func (*Recomputation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{142}
+	return file_command_proto_rawDescGZIP(), []int{145}
 }
 
 func (x *Recomputation) GetEnrolled() uint64 {
@@ -10705,7 +10900,7 @@ type FaceCounts struct {
 
 func (x *FaceCounts) Reset() {
 	*x = FaceCounts{}
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10717,7 +10912,7 @@ func (x *FaceCounts) String() string {
 func (*FaceCounts) ProtoMessage() {}
 
 func (x *FaceCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[143]
+	mi := &file_command_proto_msgTypes[146]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10730,7 +10925,7 @@ func (x *FaceCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FaceCounts.ProtoReflect.Descriptor instead.
 func (*FaceCounts) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{143}
+	return file_command_proto_rawDescGZIP(), []int{146}
 }
 
 func (x *FaceCounts) GetDone() int64 {
@@ -10779,7 +10974,7 @@ type Embedding struct {
 
 func (x *Embedding) Reset() {
 	*x = Embedding{}
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10791,7 +10986,7 @@ func (x *Embedding) String() string {
 func (*Embedding) ProtoMessage() {}
 
 func (x *Embedding) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[144]
+	mi := &file_command_proto_msgTypes[147]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10804,7 +10999,7 @@ func (x *Embedding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Embedding.ProtoReflect.Descriptor instead.
 func (*Embedding) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{144}
+	return file_command_proto_rawDescGZIP(), []int{147}
 }
 
 func (x *Embedding) GetModel() string {
@@ -10837,7 +11032,7 @@ type ModelPack struct {
 
 func (x *ModelPack) Reset() {
 	*x = ModelPack{}
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10849,7 +11044,7 @@ func (x *ModelPack) String() string {
 func (*ModelPack) ProtoMessage() {}
 
 func (x *ModelPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[145]
+	mi := &file_command_proto_msgTypes[148]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10862,7 +11057,7 @@ func (x *ModelPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelPack.ProtoReflect.Descriptor instead.
 func (*ModelPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{145}
+	return file_command_proto_rawDescGZIP(), []int{148}
 }
 
 func (x *ModelPack) GetName() string {
@@ -10925,7 +11120,7 @@ type ImportPack struct {
 
 func (x *ImportPack) Reset() {
 	*x = ImportPack{}
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10937,7 +11132,7 @@ func (x *ImportPack) String() string {
 func (*ImportPack) ProtoMessage() {}
 
 func (x *ImportPack) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[146]
+	mi := &file_command_proto_msgTypes[149]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -10950,7 +11145,7 @@ func (x *ImportPack) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportPack.ProtoReflect.Descriptor instead.
 func (*ImportPack) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{146}
+	return file_command_proto_rawDescGZIP(), []int{149}
 }
 
 func (x *ImportPack) GetPack() *ModelPack {
@@ -10971,21 +11166,22 @@ func (x *ImportPack) GetActive() *ModelPack {
 // and taken when another person sends the same one.
 type ChangeModels struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Step          string                 `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`                          // shadow, canary, promote, withdraw, rollback, retire
-	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`                 // of Models, as the proposer read it
-	Percent       uint32                 `protobuf:"varint,3,opt,name=percent,proto3" json:"percent,omitempty"`                   // of a canary
-	Tenant        string                 `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"`                      // that the actor's credential belongs to
-	Faces         uint64                 `protobuf:"varint,5,opt,name=faces,proto3" json:"faces,omitempty"`                       // of retire: the customers' faces that the actor agrees to lose
-	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`                      // of an automatic rollback: what was measured
-	BudgetNs      int64                  `protobuf:"varint,7,opt,name=budget_ns,json=budgetNs,proto3" json:"budget_ns,omitempty"` // of a canary: see Models.canary_budget_ns
-	Pack          string                 `protobuf:"bytes,8,opt,name=pack,proto3" json:"pack,omitempty"`                          // of retire: the name of the pack to drop
+	Step          string                 `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`                                          // shadow, canary, promote, withdraw, rollback, retire
+	Revision      uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`                                 // of Models, as the proposer read it
+	Percent       uint32                 `protobuf:"varint,3,opt,name=percent,proto3" json:"percent,omitempty"`                                   // of a canary
+	Tenant        string                 `protobuf:"bytes,4,opt,name=tenant,proto3" json:"tenant,omitempty"`                                      // that the actor's credential belongs to
+	Faces         uint64                 `protobuf:"varint,5,opt,name=faces,proto3" json:"faces,omitempty"`                                       // of retire: the customers' faces that the actor agrees to lose
+	Reason        string                 `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`                                      // of an automatic rollback: what was measured
+	BudgetNs      int64                  `protobuf:"varint,7,opt,name=budget_ns,json=budgetNs,proto3" json:"budget_ns,omitempty"`                 // of a canary: see Models.canary_budget_ns
+	Pack          string                 `protobuf:"bytes,8,opt,name=pack,proto3" json:"pack,omitempty"`                                          // of retire: the name of the pack to drop
+	LockedTenants []string               `protobuf:"bytes,155,rep,name=locked_tenants,json=lockedTenants,proto3" json:"locked_tenants,omitempty"` // of canary and promote: the step does not wait for their faces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ChangeModels) Reset() {
 	*x = ChangeModels{}
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -10997,7 +11193,7 @@ func (x *ChangeModels) String() string {
 func (*ChangeModels) ProtoMessage() {}
 
 func (x *ChangeModels) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[147]
+	mi := &file_command_proto_msgTypes[150]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11010,7 +11206,7 @@ func (x *ChangeModels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeModels.ProtoReflect.Descriptor instead.
 func (*ChangeModels) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{147}
+	return file_command_proto_rawDescGZIP(), []int{150}
 }
 
 func (x *ChangeModels) GetStep() string {
@@ -11069,6 +11265,13 @@ func (x *ChangeModels) GetPack() string {
 	return ""
 }
 
+func (x *ChangeModels) GetLockedTenants() []string {
+	if x != nil {
+		return x.LockedTenants
+	}
+	return nil
+}
+
 // ModelProposal is a canary or a promotion that awaits approval.
 type ModelProposal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -11084,7 +11287,7 @@ type ModelProposal struct {
 
 func (x *ModelProposal) Reset() {
 	*x = ModelProposal{}
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11096,7 +11299,7 @@ func (x *ModelProposal) String() string {
 func (*ModelProposal) ProtoMessage() {}
 
 func (x *ModelProposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[148]
+	mi := &file_command_proto_msgTypes[151]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11109,7 +11312,7 @@ func (x *ModelProposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelProposal.ProtoReflect.Descriptor instead.
 func (*ModelProposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{148}
+	return file_command_proto_rawDescGZIP(), []int{151}
 }
 
 func (x *ModelProposal) GetStep() string {
@@ -11167,7 +11370,7 @@ type ModelRollback struct {
 
 func (x *ModelRollback) Reset() {
 	*x = ModelRollback{}
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11179,7 +11382,7 @@ func (x *ModelRollback) String() string {
 func (*ModelRollback) ProtoMessage() {}
 
 func (x *ModelRollback) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[149]
+	mi := &file_command_proto_msgTypes[152]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11192,7 +11395,7 @@ func (x *ModelRollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModelRollback.ProtoReflect.Descriptor instead.
 func (*ModelRollback) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{149}
+	return file_command_proto_rawDescGZIP(), []int{152}
 }
 
 func (x *ModelRollback) GetReason() string {
@@ -11243,7 +11446,7 @@ type Models struct {
 
 func (x *Models) Reset() {
 	*x = Models{}
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11255,7 +11458,7 @@ func (x *Models) String() string {
 func (*Models) ProtoMessage() {}
 
 func (x *Models) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[150]
+	mi := &file_command_proto_msgTypes[153]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11268,7 +11471,7 @@ func (x *Models) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Models.ProtoReflect.Descriptor instead.
 func (*Models) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{150}
+	return file_command_proto_rawDescGZIP(), []int{153}
 }
 
 func (x *Models) GetActive() *ModelPack {
@@ -11362,7 +11565,7 @@ type RecordTrial struct {
 
 func (x *RecordTrial) Reset() {
 	*x = RecordTrial{}
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11374,7 +11577,7 @@ func (x *RecordTrial) String() string {
 func (*RecordTrial) ProtoMessage() {}
 
 func (x *RecordTrial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[151]
+	mi := &file_command_proto_msgTypes[154]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11387,7 +11590,7 @@ func (x *RecordTrial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordTrial.ProtoReflect.Descriptor instead.
 func (*RecordTrial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{151}
+	return file_command_proto_rawDescGZIP(), []int{154}
 }
 
 func (x *RecordTrial) GetBatch() string {
@@ -11435,7 +11638,7 @@ type TrialCount struct {
 
 func (x *TrialCount) Reset() {
 	*x = TrialCount{}
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11447,7 +11650,7 @@ func (x *TrialCount) String() string {
 func (*TrialCount) ProtoMessage() {}
 
 func (x *TrialCount) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[152]
+	mi := &file_command_proto_msgTypes[155]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11460,7 +11663,7 @@ func (x *TrialCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TrialCount.ProtoReflect.Descriptor instead.
 func (*TrialCount) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{152}
+	return file_command_proto_rawDescGZIP(), []int{155}
 }
 
 func (x *TrialCount) GetName() string {
@@ -11492,7 +11695,7 @@ type Trial struct {
 
 func (x *Trial) Reset() {
 	*x = Trial{}
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11504,7 +11707,7 @@ func (x *Trial) String() string {
 func (*Trial) ProtoMessage() {}
 
 func (x *Trial) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[153]
+	mi := &file_command_proto_msgTypes[156]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11517,7 +11720,7 @@ func (x *Trial) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Trial.ProtoReflect.Descriptor instead.
 func (*Trial) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{153}
+	return file_command_proto_rawDescGZIP(), []int{156}
 }
 
 func (x *Trial) GetPair() string {
@@ -11577,7 +11780,7 @@ type Enrolment struct {
 
 func (x *Enrolment) Reset() {
 	*x = Enrolment{}
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11589,7 +11792,7 @@ func (x *Enrolment) String() string {
 func (*Enrolment) ProtoMessage() {}
 
 func (x *Enrolment) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[154]
+	mi := &file_command_proto_msgTypes[157]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11602,7 +11805,7 @@ func (x *Enrolment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Enrolment.ProtoReflect.Descriptor instead.
 func (*Enrolment) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{154}
+	return file_command_proto_rawDescGZIP(), []int{157}
 }
 
 func (x *Enrolment) GetList() string {
@@ -11663,7 +11866,7 @@ type Blocked struct {
 
 func (x *Blocked) Reset() {
 	*x = Blocked{}
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11675,7 +11878,7 @@ func (x *Blocked) String() string {
 func (*Blocked) ProtoMessage() {}
 
 func (x *Blocked) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[155]
+	mi := &file_command_proto_msgTypes[158]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11688,7 +11891,7 @@ func (x *Blocked) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Blocked.ProtoReflect.Descriptor instead.
 func (*Blocked) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{155}
+	return file_command_proto_rawDescGZIP(), []int{158}
 }
 
 func (x *Blocked) GetId() string {
@@ -11754,7 +11957,7 @@ type Replay struct {
 
 func (x *Replay) Reset() {
 	*x = Replay{}
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11766,7 +11969,7 @@ func (x *Replay) String() string {
 func (*Replay) ProtoMessage() {}
 
 func (x *Replay) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[156]
+	mi := &file_command_proto_msgTypes[159]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11779,7 +11982,7 @@ func (x *Replay) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replay.ProtoReflect.Descriptor instead.
 func (*Replay) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{156}
+	return file_command_proto_rawDescGZIP(), []int{159}
 }
 
 func (x *Replay) GetRequest() []byte {
@@ -11841,7 +12044,7 @@ type Head struct {
 
 func (x *Head) Reset() {
 	*x = Head{}
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11853,7 +12056,7 @@ func (x *Head) String() string {
 func (*Head) ProtoMessage() {}
 
 func (x *Head) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[157]
+	mi := &file_command_proto_msgTypes[160]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11866,7 +12069,7 @@ func (x *Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Head.ProtoReflect.Descriptor instead.
 func (*Head) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{157}
+	return file_command_proto_rawDescGZIP(), []int{160}
 }
 
 func (x *Head) GetSize() uint64 {
@@ -11923,7 +12126,7 @@ type Cosignature struct {
 
 func (x *Cosignature) Reset() {
 	*x = Cosignature{}
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11935,7 +12138,7 @@ func (x *Cosignature) String() string {
 func (*Cosignature) ProtoMessage() {}
 
 func (x *Cosignature) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[158]
+	mi := &file_command_proto_msgTypes[161]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -11948,7 +12151,7 @@ func (x *Cosignature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cosignature.ProtoReflect.Descriptor instead.
 func (*Cosignature) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{158}
+	return file_command_proto_rawDescGZIP(), []int{161}
 }
 
 func (x *Cosignature) GetSize() uint64 {
@@ -11987,7 +12190,7 @@ type Authority struct {
 
 func (x *Authority) Reset() {
 	*x = Authority{}
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -11999,7 +12202,7 @@ func (x *Authority) String() string {
 func (*Authority) ProtoMessage() {}
 
 func (x *Authority) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[159]
+	mi := &file_command_proto_msgTypes[162]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12012,7 +12215,7 @@ func (x *Authority) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Authority.ProtoReflect.Descriptor instead.
 func (*Authority) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{159}
+	return file_command_proto_rawDescGZIP(), []int{162}
 }
 
 func (x *Authority) GetCertificate() []byte {
@@ -12062,7 +12265,7 @@ type Ring struct {
 
 func (x *Ring) Reset() {
 	*x = Ring{}
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12074,7 +12277,7 @@ func (x *Ring) String() string {
 func (*Ring) ProtoMessage() {}
 
 func (x *Ring) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[160]
+	mi := &file_command_proto_msgTypes[163]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12087,7 +12290,7 @@ func (x *Ring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ring.ProtoReflect.Descriptor instead.
 func (*Ring) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{160}
+	return file_command_proto_rawDescGZIP(), []int{163}
 }
 
 func (x *Ring) GetSerial() uint64 {
@@ -12118,7 +12321,7 @@ type Invitation struct {
 
 func (x *Invitation) Reset() {
 	*x = Invitation{}
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12130,7 +12333,7 @@ func (x *Invitation) String() string {
 func (*Invitation) ProtoMessage() {}
 
 func (x *Invitation) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[161]
+	mi := &file_command_proto_msgTypes[164]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12143,7 +12346,7 @@ func (x *Invitation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Invitation.ProtoReflect.Descriptor instead.
 func (*Invitation) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{161}
+	return file_command_proto_rawDescGZIP(), []int{164}
 }
 
 func (x *Invitation) GetId() string {
@@ -12203,7 +12406,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12215,7 +12418,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[162]
+	mi := &file_command_proto_msgTypes[165]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12228,7 +12431,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{162}
+	return file_command_proto_rawDescGZIP(), []int{165}
 }
 
 func (x *Member) GetId() string {
@@ -12335,7 +12538,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12347,7 +12550,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[163]
+	mi := &file_command_proto_msgTypes[166]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12360,7 +12563,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{163}
+	return file_command_proto_rawDescGZIP(), []int{166}
 }
 
 func (x *Location) GetNode() string {
@@ -12412,7 +12615,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12424,7 +12627,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[164]
+	mi := &file_command_proto_msgTypes[167]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12437,7 +12640,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{164}
+	return file_command_proto_rawDescGZIP(), []int{167}
 }
 
 func (x *Webhook) GetId() string {
@@ -12526,7 +12729,7 @@ type Webhooks struct {
 
 func (x *Webhooks) Reset() {
 	*x = Webhooks{}
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12538,7 +12741,7 @@ func (x *Webhooks) String() string {
 func (*Webhooks) ProtoMessage() {}
 
 func (x *Webhooks) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[165]
+	mi := &file_command_proto_msgTypes[168]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12551,7 +12754,7 @@ func (x *Webhooks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhooks.ProtoReflect.Descriptor instead.
 func (*Webhooks) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{165}
+	return file_command_proto_rawDescGZIP(), []int{168}
 }
 
 func (x *Webhooks) GetAll() []*Webhook {
@@ -12571,7 +12774,7 @@ type Secret struct {
 
 func (x *Secret) Reset() {
 	*x = Secret{}
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12583,7 +12786,7 @@ func (x *Secret) String() string {
 func (*Secret) ProtoMessage() {}
 
 func (x *Secret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[166]
+	mi := &file_command_proto_msgTypes[169]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12596,7 +12799,7 @@ func (x *Secret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Secret.ProtoReflect.Descriptor instead.
 func (*Secret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{166}
+	return file_command_proto_rawDescGZIP(), []int{169}
 }
 
 func (x *Secret) GetSealed() []byte {
@@ -12639,7 +12842,7 @@ type Notice struct {
 
 func (x *Notice) Reset() {
 	*x = Notice{}
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12651,7 +12854,7 @@ func (x *Notice) String() string {
 func (*Notice) ProtoMessage() {}
 
 func (x *Notice) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[167]
+	mi := &file_command_proto_msgTypes[170]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12664,7 +12867,7 @@ func (x *Notice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Notice.ProtoReflect.Descriptor instead.
 func (*Notice) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{167}
+	return file_command_proto_rawDescGZIP(), []int{170}
 }
 
 func (x *Notice) GetId() string {
@@ -12794,7 +12997,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12806,7 +13009,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[168]
+	mi := &file_command_proto_msgTypes[171]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12819,7 +13022,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{168}
+	return file_command_proto_rawDescGZIP(), []int{171}
 }
 
 func (x *Backlog) GetResends() uint64 {
@@ -12878,7 +13081,7 @@ type Triage struct {
 
 func (x *Triage) Reset() {
 	*x = Triage{}
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12890,7 +13093,7 @@ func (x *Triage) String() string {
 func (*Triage) ProtoMessage() {}
 
 func (x *Triage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[169]
+	mi := &file_command_proto_msgTypes[172]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12903,7 +13106,7 @@ func (x *Triage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Triage.ProtoReflect.Descriptor instead.
 func (*Triage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{169}
+	return file_command_proto_rawDescGZIP(), []int{172}
 }
 
 func (x *Triage) GetPriority() uint32 {
@@ -12962,7 +13165,7 @@ type Case struct {
 
 func (x *Case) Reset() {
 	*x = Case{}
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -12974,7 +13177,7 @@ func (x *Case) String() string {
 func (*Case) ProtoMessage() {}
 
 func (x *Case) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[170]
+	mi := &file_command_proto_msgTypes[173]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -12987,7 +13190,7 @@ func (x *Case) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Case.ProtoReflect.Descriptor instead.
 func (*Case) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{170}
+	return file_command_proto_rawDescGZIP(), []int{173}
 }
 
 func (x *Case) GetTenant() string {
@@ -13139,7 +13342,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13151,7 +13354,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[171]
+	mi := &file_command_proto_msgTypes[174]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13164,7 +13367,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{171}
+	return file_command_proto_rawDescGZIP(), []int{174}
 }
 
 func (x *Step) GetAction() string {
@@ -13269,7 +13472,7 @@ type Desk struct {
 
 func (x *Desk) Reset() {
 	*x = Desk{}
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13281,7 +13484,7 @@ func (x *Desk) String() string {
 func (*Desk) ProtoMessage() {}
 
 func (x *Desk) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[172]
+	mi := &file_command_proto_msgTypes[175]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13294,7 +13497,7 @@ func (x *Desk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Desk.ProtoReflect.Descriptor instead.
 func (*Desk) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{172}
+	return file_command_proto_rawDescGZIP(), []int{175}
 }
 
 func (x *Desk) GetOpen() uint64 {
@@ -13334,7 +13537,7 @@ type User struct {
 
 func (x *User) Reset() {
 	*x = User{}
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13346,7 +13549,7 @@ func (x *User) String() string {
 func (*User) ProtoMessage() {}
 
 func (x *User) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[173]
+	mi := &file_command_proto_msgTypes[176]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13359,7 +13562,7 @@ func (x *User) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use User.ProtoReflect.Descriptor instead.
 func (*User) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{173}
+	return file_command_proto_rawDescGZIP(), []int{176}
 }
 
 func (x *User) GetId() string {
@@ -13474,7 +13677,7 @@ type Login struct {
 
 func (x *Login) Reset() {
 	*x = Login{}
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13486,7 +13689,7 @@ func (x *Login) String() string {
 func (*Login) ProtoMessage() {}
 
 func (x *Login) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[174]
+	mi := &file_command_proto_msgTypes[177]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13499,7 +13702,7 @@ func (x *Login) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Login.ProtoReflect.Descriptor instead.
 func (*Login) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{174}
+	return file_command_proto_rawDescGZIP(), []int{177}
 }
 
 func (x *Login) GetAuthn() string {
@@ -13558,7 +13761,7 @@ type Provider struct {
 
 func (x *Provider) Reset() {
 	*x = Provider{}
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13570,7 +13773,7 @@ func (x *Provider) String() string {
 func (*Provider) ProtoMessage() {}
 
 func (x *Provider) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[175]
+	mi := &file_command_proto_msgTypes[178]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13583,7 +13786,7 @@ func (x *Provider) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Provider.ProtoReflect.Descriptor instead.
 func (*Provider) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{175}
+	return file_command_proto_rawDescGZIP(), []int{178}
 }
 
 func (x *Provider) GetTenant() string {
@@ -13679,7 +13882,7 @@ type SetTokenIssuer struct {
 
 func (x *SetTokenIssuer) Reset() {
 	*x = SetTokenIssuer{}
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13691,7 +13894,7 @@ func (x *SetTokenIssuer) String() string {
 func (*SetTokenIssuer) ProtoMessage() {}
 
 func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[176]
+	mi := &file_command_proto_msgTypes[179]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13704,7 +13907,7 @@ func (x *SetTokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTokenIssuer.ProtoReflect.Descriptor instead.
 func (*SetTokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{176}
+	return file_command_proto_rawDescGZIP(), []int{179}
 }
 
 func (x *SetTokenIssuer) GetIssuer() *TokenIssuer {
@@ -13723,7 +13926,7 @@ type EnrolTokenClient struct {
 
 func (x *EnrolTokenClient) Reset() {
 	*x = EnrolTokenClient{}
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13735,7 +13938,7 @@ func (x *EnrolTokenClient) String() string {
 func (*EnrolTokenClient) ProtoMessage() {}
 
 func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[177]
+	mi := &file_command_proto_msgTypes[180]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13748,7 +13951,7 @@ func (x *EnrolTokenClient) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnrolTokenClient.ProtoReflect.Descriptor instead.
 func (*EnrolTokenClient) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{177}
+	return file_command_proto_rawDescGZIP(), []int{180}
 }
 
 func (x *EnrolTokenClient) GetClient() *Client {
@@ -13776,7 +13979,7 @@ type TokenIssuer struct {
 
 func (x *TokenIssuer) Reset() {
 	*x = TokenIssuer{}
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13788,7 +13991,7 @@ func (x *TokenIssuer) String() string {
 func (*TokenIssuer) ProtoMessage() {}
 
 func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[178]
+	mi := &file_command_proto_msgTypes[181]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13801,7 +14004,7 @@ func (x *TokenIssuer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenIssuer.ProtoReflect.Descriptor instead.
 func (*TokenIssuer) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{178}
+	return file_command_proto_rawDescGZIP(), []int{181}
 }
 
 func (x *TokenIssuer) GetIssuer() string {
@@ -13878,7 +14081,7 @@ type Group struct {
 
 func (x *Group) Reset() {
 	*x = Group{}
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13890,7 +14093,7 @@ func (x *Group) String() string {
 func (*Group) ProtoMessage() {}
 
 func (x *Group) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[179]
+	mi := &file_command_proto_msgTypes[182]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13903,7 +14106,7 @@ func (x *Group) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Group.ProtoReflect.Descriptor instead.
 func (*Group) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{179}
+	return file_command_proto_rawDescGZIP(), []int{182}
 }
 
 func (x *Group) GetName() string {
@@ -13933,7 +14136,7 @@ type SetTier struct {
 
 func (x *SetTier) Reset() {
 	*x = SetTier{}
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -13945,7 +14148,7 @@ func (x *SetTier) String() string {
 func (*SetTier) ProtoMessage() {}
 
 func (x *SetTier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[180]
+	mi := &file_command_proto_msgTypes[183]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -13958,7 +14161,7 @@ func (x *SetTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetTier.ProtoReflect.Descriptor instead.
 func (*SetTier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{180}
+	return file_command_proto_rawDescGZIP(), []int{183}
 }
 
 func (x *SetTier) GetTarget() *TierTarget {
@@ -14003,7 +14206,7 @@ type Tier struct {
 
 func (x *Tier) Reset() {
 	*x = Tier{}
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14015,7 +14218,7 @@ func (x *Tier) String() string {
 func (*Tier) ProtoMessage() {}
 
 func (x *Tier) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[181]
+	mi := &file_command_proto_msgTypes[184]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14028,7 +14231,7 @@ func (x *Tier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tier.ProtoReflect.Descriptor instead.
 func (*Tier) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{181}
+	return file_command_proto_rawDescGZIP(), []int{184}
 }
 
 func (x *Tier) GetTargets() []*TierTarget {
@@ -14080,7 +14283,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14092,7 +14295,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[182]
+	mi := &file_command_proto_msgTypes[185]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14105,7 +14308,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{182}
+	return file_command_proto_rawDescGZIP(), []int{185}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -14154,7 +14357,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14166,7 +14369,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[183]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14179,7 +14382,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{183}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -14207,7 +14410,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14219,7 +14422,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[184]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14232,7 +14435,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{184}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -14261,7 +14464,7 @@ type TierUsage struct {
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14273,7 +14476,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14286,7 +14489,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -14323,7 +14526,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14335,7 +14538,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14348,7 +14551,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -14395,7 +14598,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14407,7 +14610,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14420,7 +14623,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *Standby) GetId() string {
@@ -14481,7 +14684,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14493,7 +14696,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14506,7 +14709,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -14527,7 +14730,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14539,7 +14742,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14552,7 +14755,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -14587,7 +14790,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14599,7 +14802,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14612,7 +14815,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -14646,7 +14849,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14658,7 +14861,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14671,7 +14874,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -14700,7 +14903,7 @@ type SetBackup struct {
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14712,7 +14915,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14725,7 +14928,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -14765,7 +14968,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14777,7 +14980,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14790,7 +14993,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *Backup) GetTarget() string {
@@ -14854,7 +15057,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14866,7 +15069,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14879,7 +15082,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -14905,7 +15108,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14917,7 +15120,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14930,7 +15133,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -14952,7 +15155,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14964,7 +15167,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14977,7 +15180,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -15014,7 +15217,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15026,7 +15229,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15039,7 +15242,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -15079,7 +15282,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15091,7 +15294,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15104,7 +15307,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -15165,7 +15368,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15177,7 +15380,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15190,7 +15393,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -15209,7 +15412,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15221,7 +15424,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15234,7 +15437,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -15260,7 +15463,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15272,7 +15475,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15285,7 +15488,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Hold) GetTenant() string {
@@ -15348,7 +15551,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15360,7 +15563,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15373,7 +15576,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -15420,7 +15623,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15432,7 +15635,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15445,7 +15648,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *Policy) GetTenant() string {
@@ -15552,7 +15755,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15564,7 +15767,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15577,7 +15780,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Connector) GetName() string {
@@ -15619,7 +15822,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15631,7 +15834,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15644,7 +15847,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -15673,7 +15876,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15685,7 +15888,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15698,7 +15901,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -15740,7 +15943,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15752,7 +15955,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15765,7 +15968,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -15846,7 +16049,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15858,7 +16061,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15871,7 +16074,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -15930,7 +16133,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15942,7 +16145,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15955,7 +16158,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -16007,7 +16210,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16019,7 +16222,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16032,7 +16235,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Quota) GetTenant() string {
@@ -16083,7 +16286,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16095,7 +16298,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16108,7 +16311,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -16159,7 +16362,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16171,7 +16374,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16184,7 +16387,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *List) GetTenant() string {
@@ -16275,7 +16478,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16287,7 +16490,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16300,7 +16503,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -16328,7 +16531,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16340,7 +16543,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16353,7 +16556,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -16387,7 +16590,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16399,7 +16602,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16412,7 +16615,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -16489,7 +16692,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16501,7 +16704,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16514,7 +16717,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Raised) GetSession() string {
@@ -16590,7 +16793,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16602,7 +16805,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16615,7 +16818,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -16657,7 +16860,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16669,7 +16872,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16682,7 +16885,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *ListVersion) GetId() string {
@@ -16858,7 +17061,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16870,7 +17073,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16883,7 +17086,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ListFile) GetName() string {
@@ -16933,7 +17136,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16945,7 +17148,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16958,7 +17161,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -17495,7 +17698,20 @@ const file_command_proto_rawDesc = "" +
 	"\vapproved_by\x18\b \x01(\v2\x18.gatehouse.command.ActorR\n" +
 	"approvedBy\x12\x1f\n" +
 	"\vapproved_ns\x18\t \x01(\x03R\n" +
-	"approvedNs\">\n" +
+	"approvedNs\"r\n" +
+	"\x06HSMKey\x12\x14\n" +
+	"\x05label\x18\x01 \x01(\tR\x05label\x12\x16\n" +
+	"\x06secret\x18\x02 \x01(\fR\x06secret\x12\x19\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\x12\x1f\n" +
+	"\vsubjects_ns\x18\x04 \x01(\x03R\n" +
+	"subjectsNs\"\x86\x01\n" +
+	"\fSetTenantKey\x122\n" +
+	"\ahsm_key\x18\x01 \x01(\v2\x19.gatehouse.command.HSMKeyR\x06hsmKey\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\fR\x03key\x12\x16\n" +
+	"\x06before\x18\x03 \x01(\fR\x06before\x12\x18\n" +
+	"\arotated\x18\x04 \x01(\bR\arotated\"*\n" +
+	"\rNoteProtected\x12\x19\n" +
+	"\bsince_ns\x18\x01 \x01(\x03R\asinceNs\">\n" +
 	"\tSetTariff\x121\n" +
 	"\x06tariff\x18\x01 \x01(\v2\x19.gatehouse.command.TariffR\x06tariff\"?\n" +
 	"\rSuspendTenant\x12\x16\n" +
@@ -17729,7 +17945,7 @@ const file_command_proto_rawDesc = "" +
 	"\x03seq\x18\x06 \x01(\x04R\x03seq\x12\x14\n" +
 	"\x05blobs\x18\a \x03(\tR\x05blobs\x12\x1a\n" +
 	"\bsessions\x18\b \x03(\tR\bsessions\x12\x14\n" +
-	"\x05named\x18\t \x03(\tR\x05named\"\xd1\x06\n" +
+	"\x05named\x18\t \x03(\tR\x05named\"\x86\a\n" +
 	"\x06Tenant\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
@@ -17738,7 +17954,8 @@ const file_command_proto_rawDesc = "" +
 	"created_ns\x18\x04 \x01(\x03R\tcreatedNs\x12\x12\n" +
 	"\x04test\x18\x05 \x01(\tR\x04test\x12<\n" +
 	"\bimported\x18\xbe\x01 \x01(\v2\x1f.gatehouse.command.TenantOriginR\bimported\x12\x15\n" +
-	"\x06key_ns\x18= \x01(\x03R\x05keyNs\x12&\n" +
+	"\x06key_ns\x18= \x01(\x03R\x05keyNs\x123\n" +
+	"\ahsm_key\x18\x9a\x01 \x01(\v2\x19.gatehouse.command.HSMKeyR\x06hsmKey\x12&\n" +
 	"\x0fsame_creator_ns\x18> \x01(\x03R\rsameCreatorNs\x12C\n" +
 	"\n" +
 	"connectors\x18A \x03(\v2#.gatehouse.command.ConnectorSecretsR\n" +
@@ -17969,7 +18186,7 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"ImportPack\x120\n" +
 	"\x04pack\x18\x01 \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\x124\n" +
-	"\x06active\x18\x02 \x01(\v2\x1c.gatehouse.command.ModelPackR\x06active\"\xcf\x01\n" +
+	"\x06active\x18\x02 \x01(\v2\x1c.gatehouse.command.ModelPackR\x06active\"\xf7\x01\n" +
 	"\fChangeModels\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x04R\brevision\x12\x18\n" +
@@ -17978,7 +18195,8 @@ const file_command_proto_rawDesc = "" +
 	"\x05faces\x18\x05 \x01(\x04R\x05faces\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1b\n" +
 	"\tbudget_ns\x18\a \x01(\x03R\bbudgetNs\x12\x12\n" +
-	"\x04pack\x18\b \x01(\tR\x04pack\"\xb1\x01\n" +
+	"\x04pack\x18\b \x01(\tR\x04pack\x12&\n" +
+	"\x0elocked_tenants\x18\x9b\x01 \x03(\tR\rlockedTenants\"\xb1\x01\n" +
 	"\rModelProposal\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x12\x18\n" +
 	"\apercent\x18\x02 \x01(\rR\apercent\x12(\n" +
@@ -18515,7 +18733,7 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xfc\"\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep*\xd3#\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -18625,7 +18843,9 @@ const file_command_proto_rawDesc = "" +
 	"SET_BRANCH\x10\x99\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetBranch\x120\n" +
 	"\x11ADVANCE_CHALLENGE\x10\xba\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\x10AdvanceChallenge\x12\x1b\n" +
 	"\x06ATTEND\x10\xbb\x01\x1a\x0e\x88\xb5\x18\x05\x92\xb5\x18\x06Attend\x12\x1f\n" +
-	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12\"\n" +
+	"\tSET_QUOTA\x10\\\x1a\x10\x88\xb5\x18\x04\x92\xb5\x18\bSetQuota\x12)\n" +
+	"\x0eSET_TENANT_KEY\x10\xcb\x01\x1a\x14\x88\xb5\x18\x05\x92\xb5\x18\fSetTenantKey\x12*\n" +
+	"\x0eNOTE_PROTECTED\x10\xcc\x01\x1a\x15\x88\xb5\x18\x05\x92\xb5\x18\rNoteProtected\x12\"\n" +
 	"\n" +
 	"SET_TARIFF\x10\x9d\x01\x1a\x11\x88\xb5\x18\x05\x92\xb5\x18\tSetTariff\x12.\n" +
 	"\x0eSUSPEND_TENANT\x10\xd7\x01\x1a\x19\x88\xb5\x18\x05\x92\xb5\x18\rSuspendTenant\x98\xb5\x18\x01\x12;\n" +
@@ -18674,7 +18894,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 226)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 229)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -18758,342 +18978,347 @@ var file_command_proto_goTypes = []any{
 	(*ProposeTrust)(nil),                  // 79: gatehouse.command.ProposeTrust
 	(*SettleTrust)(nil),                   // 80: gatehouse.command.SettleTrust
 	(*TrustVersion)(nil),                  // 81: gatehouse.command.TrustVersion
-	(*SetTariff)(nil),                     // 82: gatehouse.command.SetTariff
-	(*SuspendTenant)(nil),                 // 83: gatehouse.command.SuspendTenant
-	(*RequestTenantAction)(nil),           // 84: gatehouse.command.RequestTenantAction
-	(*SettleTenantRequest)(nil),           // 85: gatehouse.command.SettleTenantRequest
-	(*TenantRequest)(nil),                 // 86: gatehouse.command.TenantRequest
-	(*RecordExport)(nil),                  // 87: gatehouse.command.RecordExport
-	(*ExportPoint)(nil),                   // 88: gatehouse.command.ExportPoint
-	(*TenantExport)(nil),                  // 89: gatehouse.command.TenantExport
-	(*TenantDeletion)(nil),                // 90: gatehouse.command.TenantDeletion
-	(*Tariff)(nil),                        // 91: gatehouse.command.Tariff
-	(*ImportList)(nil),                    // 92: gatehouse.command.ImportList
-	(*ActivateList)(nil),                  // 93: gatehouse.command.ActivateList
-	(*UndoList)(nil),                      // 94: gatehouse.command.UndoList
-	(*RemoveList)(nil),                    // 95: gatehouse.command.RemoveList
-	(*ScreeningRecord)(nil),               // 96: gatehouse.command.ScreeningRecord
-	(*JudgeHits)(nil),                     // 97: gatehouse.command.JudgeHits
-	(*EntryRef)(nil),                      // 98: gatehouse.command.EntryRef
-	(*JudgeHit)(nil),                      // 99: gatehouse.command.JudgeHit
-	(*RepeatScreening)(nil),               // 100: gatehouse.command.RepeatScreening
-	(*FullRescreening)(nil),               // 101: gatehouse.command.FullRescreening
-	(*RescreeningPreview)(nil),            // 102: gatehouse.command.RescreeningPreview
-	(*AlertCount)(nil),                    // 103: gatehouse.command.AlertCount
-	(*ControlRescreening)(nil),            // 104: gatehouse.command.ControlRescreening
-	(*AdvanceRescreening)(nil),            // 105: gatehouse.command.AdvanceRescreening
-	(*MonitorCustomers)(nil),              // 106: gatehouse.command.MonitorCustomers
-	(*MonitoredCustomer)(nil),             // 107: gatehouse.command.MonitoredCustomer
-	(*EndMonitoring)(nil),                 // 108: gatehouse.command.EndMonitoring
-	(*RenewShards)(nil),                   // 109: gatehouse.command.RenewShards
-	(*RewrapSubjects)(nil),                // 110: gatehouse.command.RewrapSubjects
-	(*Rewrapped)(nil),                     // 111: gatehouse.command.Rewrapped
-	(*EndRenewal)(nil),                    // 112: gatehouse.command.EndRenewal
-	(*ReserveLogin)(nil),                  // 113: gatehouse.command.ReserveLogin
-	(*SettleLogin)(nil),                   // 114: gatehouse.command.SettleLogin
-	(*ResetLogins)(nil),                   // 115: gatehouse.command.ResetLogins
-	(*HSMLogins)(nil),                     // 116: gatehouse.command.HSMLogins
-	(*TokenLogins)(nil),                   // 117: gatehouse.command.TokenLogins
-	(*NoteWiped)(nil),                     // 118: gatehouse.command.NoteWiped
-	(*RotateKeys)(nil),                    // 119: gatehouse.command.RotateKeys
-	(*Reseal)(nil),                        // 120: gatehouse.command.Reseal
-	(*Resealed)(nil),                      // 121: gatehouse.command.Resealed
-	(*Answer)(nil),                        // 122: gatehouse.command.Answer
-	(*Tenant)(nil),                        // 123: gatehouse.command.Tenant
-	(*Client)(nil),                        // 124: gatehouse.command.Client
-	(*Issuer)(nil),                        // 125: gatehouse.command.Issuer
-	(*Subject)(nil),                       // 126: gatehouse.command.Subject
-	(*Renewal)(nil),                       // 127: gatehouse.command.Renewal
-	(*Shards)(nil),                        // 128: gatehouse.command.Shards
-	(*Wiped)(nil),                         // 129: gatehouse.command.Wiped
-	(*Consent)(nil),                       // 130: gatehouse.command.Consent
-	(*Ticket)(nil),                        // 131: gatehouse.command.Ticket
-	(*IssueLink)(nil),                     // 132: gatehouse.command.IssueLink
-	(*RedeemLink)(nil),                    // 133: gatehouse.command.RedeemLink
-	(*ChangeTicket)(nil),                  // 134: gatehouse.command.ChangeTicket
-	(*ExtendTicket)(nil),                  // 135: gatehouse.command.ExtendTicket
-	(*Session)(nil),                       // 136: gatehouse.command.Session
-	(*Evidence)(nil),                      // 137: gatehouse.command.Evidence
-	(*Result)(nil),                        // 138: gatehouse.command.Result
-	(*Template)(nil),                      // 139: gatehouse.command.Template
-	(*RecomputeTemplates)(nil),            // 140: gatehouse.command.RecomputeTemplates
-	(*Recomputed)(nil),                    // 141: gatehouse.command.Recomputed
-	(*Migration)(nil),                     // 142: gatehouse.command.Migration
-	(*Recomputation)(nil),                 // 143: gatehouse.command.Recomputation
-	(*FaceCounts)(nil),                    // 144: gatehouse.command.FaceCounts
-	(*Embedding)(nil),                     // 145: gatehouse.command.Embedding
-	(*ModelPack)(nil),                     // 146: gatehouse.command.ModelPack
-	(*ImportPack)(nil),                    // 147: gatehouse.command.ImportPack
-	(*ChangeModels)(nil),                  // 148: gatehouse.command.ChangeModels
-	(*ModelProposal)(nil),                 // 149: gatehouse.command.ModelProposal
-	(*ModelRollback)(nil),                 // 150: gatehouse.command.ModelRollback
-	(*Models)(nil),                        // 151: gatehouse.command.Models
-	(*RecordTrial)(nil),                   // 152: gatehouse.command.RecordTrial
-	(*TrialCount)(nil),                    // 153: gatehouse.command.TrialCount
-	(*Trial)(nil),                         // 154: gatehouse.command.Trial
-	(*Enrolment)(nil),                     // 155: gatehouse.command.Enrolment
-	(*Blocked)(nil),                       // 156: gatehouse.command.Blocked
-	(*Replay)(nil),                        // 157: gatehouse.command.Replay
-	(*Head)(nil),                          // 158: gatehouse.command.Head
-	(*Cosignature)(nil),                   // 159: gatehouse.command.Cosignature
-	(*Authority)(nil),                     // 160: gatehouse.command.Authority
-	(*Ring)(nil),                          // 161: gatehouse.command.Ring
-	(*Invitation)(nil),                    // 162: gatehouse.command.Invitation
-	(*Member)(nil),                        // 163: gatehouse.command.Member
-	(*Location)(nil),                      // 164: gatehouse.command.Location
-	(*Webhook)(nil),                       // 165: gatehouse.command.Webhook
-	(*Webhooks)(nil),                      // 166: gatehouse.command.Webhooks
-	(*Secret)(nil),                        // 167: gatehouse.command.Secret
-	(*Notice)(nil),                        // 168: gatehouse.command.Notice
-	(*Backlog)(nil),                       // 169: gatehouse.command.Backlog
-	(*Triage)(nil),                        // 170: gatehouse.command.Triage
-	(*Case)(nil),                          // 171: gatehouse.command.Case
-	(*Step)(nil),                          // 172: gatehouse.command.Step
-	(*Desk)(nil),                          // 173: gatehouse.command.Desk
-	(*User)(nil),                          // 174: gatehouse.command.User
-	(*Login)(nil),                         // 175: gatehouse.command.Login
-	(*Provider)(nil),                      // 176: gatehouse.command.Provider
-	(*SetTokenIssuer)(nil),                // 177: gatehouse.command.SetTokenIssuer
-	(*EnrolTokenClient)(nil),              // 178: gatehouse.command.EnrolTokenClient
-	(*TokenIssuer)(nil),                   // 179: gatehouse.command.TokenIssuer
-	(*Group)(nil),                         // 180: gatehouse.command.Group
-	(*SetTier)(nil),                       // 181: gatehouse.command.SetTier
-	(*Tier)(nil),                          // 182: gatehouse.command.Tier
-	(*TierTarget)(nil),                    // 183: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 184: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 185: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 186: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 187: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 188: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 189: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 190: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 191: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 192: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 193: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 194: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 195: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 196: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 197: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 198: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 199: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 200: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 201: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 202: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 203: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 204: gatehouse.command.Policy
-	(*Connector)(nil),                     // 205: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 206: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 207: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 208: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 209: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 210: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 211: gatehouse.command.Quota
-	(*Usage)(nil),                         // 212: gatehouse.command.Usage
-	(*List)(nil),                          // 213: gatehouse.command.List
-	(*ListContent)(nil),                   // 214: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 215: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 216: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 217: gatehouse.command.Raised
-	(*Identity)(nil),                      // 218: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 219: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 220: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 221: gatehouse.command.Judgement
-	nil,                                   // 222: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 223: gatehouse.command.Event.FactsEntry
-	nil,                                   // 224: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 225: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 226: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 227: google.protobuf.EnumValueOptions
+	(*HSMKey)(nil),                        // 82: gatehouse.command.HSMKey
+	(*SetTenantKey)(nil),                  // 83: gatehouse.command.SetTenantKey
+	(*NoteProtected)(nil),                 // 84: gatehouse.command.NoteProtected
+	(*SetTariff)(nil),                     // 85: gatehouse.command.SetTariff
+	(*SuspendTenant)(nil),                 // 86: gatehouse.command.SuspendTenant
+	(*RequestTenantAction)(nil),           // 87: gatehouse.command.RequestTenantAction
+	(*SettleTenantRequest)(nil),           // 88: gatehouse.command.SettleTenantRequest
+	(*TenantRequest)(nil),                 // 89: gatehouse.command.TenantRequest
+	(*RecordExport)(nil),                  // 90: gatehouse.command.RecordExport
+	(*ExportPoint)(nil),                   // 91: gatehouse.command.ExportPoint
+	(*TenantExport)(nil),                  // 92: gatehouse.command.TenantExport
+	(*TenantDeletion)(nil),                // 93: gatehouse.command.TenantDeletion
+	(*Tariff)(nil),                        // 94: gatehouse.command.Tariff
+	(*ImportList)(nil),                    // 95: gatehouse.command.ImportList
+	(*ActivateList)(nil),                  // 96: gatehouse.command.ActivateList
+	(*UndoList)(nil),                      // 97: gatehouse.command.UndoList
+	(*RemoveList)(nil),                    // 98: gatehouse.command.RemoveList
+	(*ScreeningRecord)(nil),               // 99: gatehouse.command.ScreeningRecord
+	(*JudgeHits)(nil),                     // 100: gatehouse.command.JudgeHits
+	(*EntryRef)(nil),                      // 101: gatehouse.command.EntryRef
+	(*JudgeHit)(nil),                      // 102: gatehouse.command.JudgeHit
+	(*RepeatScreening)(nil),               // 103: gatehouse.command.RepeatScreening
+	(*FullRescreening)(nil),               // 104: gatehouse.command.FullRescreening
+	(*RescreeningPreview)(nil),            // 105: gatehouse.command.RescreeningPreview
+	(*AlertCount)(nil),                    // 106: gatehouse.command.AlertCount
+	(*ControlRescreening)(nil),            // 107: gatehouse.command.ControlRescreening
+	(*AdvanceRescreening)(nil),            // 108: gatehouse.command.AdvanceRescreening
+	(*MonitorCustomers)(nil),              // 109: gatehouse.command.MonitorCustomers
+	(*MonitoredCustomer)(nil),             // 110: gatehouse.command.MonitoredCustomer
+	(*EndMonitoring)(nil),                 // 111: gatehouse.command.EndMonitoring
+	(*RenewShards)(nil),                   // 112: gatehouse.command.RenewShards
+	(*RewrapSubjects)(nil),                // 113: gatehouse.command.RewrapSubjects
+	(*Rewrapped)(nil),                     // 114: gatehouse.command.Rewrapped
+	(*EndRenewal)(nil),                    // 115: gatehouse.command.EndRenewal
+	(*ReserveLogin)(nil),                  // 116: gatehouse.command.ReserveLogin
+	(*SettleLogin)(nil),                   // 117: gatehouse.command.SettleLogin
+	(*ResetLogins)(nil),                   // 118: gatehouse.command.ResetLogins
+	(*HSMLogins)(nil),                     // 119: gatehouse.command.HSMLogins
+	(*TokenLogins)(nil),                   // 120: gatehouse.command.TokenLogins
+	(*NoteWiped)(nil),                     // 121: gatehouse.command.NoteWiped
+	(*RotateKeys)(nil),                    // 122: gatehouse.command.RotateKeys
+	(*Reseal)(nil),                        // 123: gatehouse.command.Reseal
+	(*Resealed)(nil),                      // 124: gatehouse.command.Resealed
+	(*Answer)(nil),                        // 125: gatehouse.command.Answer
+	(*Tenant)(nil),                        // 126: gatehouse.command.Tenant
+	(*Client)(nil),                        // 127: gatehouse.command.Client
+	(*Issuer)(nil),                        // 128: gatehouse.command.Issuer
+	(*Subject)(nil),                       // 129: gatehouse.command.Subject
+	(*Renewal)(nil),                       // 130: gatehouse.command.Renewal
+	(*Shards)(nil),                        // 131: gatehouse.command.Shards
+	(*Wiped)(nil),                         // 132: gatehouse.command.Wiped
+	(*Consent)(nil),                       // 133: gatehouse.command.Consent
+	(*Ticket)(nil),                        // 134: gatehouse.command.Ticket
+	(*IssueLink)(nil),                     // 135: gatehouse.command.IssueLink
+	(*RedeemLink)(nil),                    // 136: gatehouse.command.RedeemLink
+	(*ChangeTicket)(nil),                  // 137: gatehouse.command.ChangeTicket
+	(*ExtendTicket)(nil),                  // 138: gatehouse.command.ExtendTicket
+	(*Session)(nil),                       // 139: gatehouse.command.Session
+	(*Evidence)(nil),                      // 140: gatehouse.command.Evidence
+	(*Result)(nil),                        // 141: gatehouse.command.Result
+	(*Template)(nil),                      // 142: gatehouse.command.Template
+	(*RecomputeTemplates)(nil),            // 143: gatehouse.command.RecomputeTemplates
+	(*Recomputed)(nil),                    // 144: gatehouse.command.Recomputed
+	(*Migration)(nil),                     // 145: gatehouse.command.Migration
+	(*Recomputation)(nil),                 // 146: gatehouse.command.Recomputation
+	(*FaceCounts)(nil),                    // 147: gatehouse.command.FaceCounts
+	(*Embedding)(nil),                     // 148: gatehouse.command.Embedding
+	(*ModelPack)(nil),                     // 149: gatehouse.command.ModelPack
+	(*ImportPack)(nil),                    // 150: gatehouse.command.ImportPack
+	(*ChangeModels)(nil),                  // 151: gatehouse.command.ChangeModels
+	(*ModelProposal)(nil),                 // 152: gatehouse.command.ModelProposal
+	(*ModelRollback)(nil),                 // 153: gatehouse.command.ModelRollback
+	(*Models)(nil),                        // 154: gatehouse.command.Models
+	(*RecordTrial)(nil),                   // 155: gatehouse.command.RecordTrial
+	(*TrialCount)(nil),                    // 156: gatehouse.command.TrialCount
+	(*Trial)(nil),                         // 157: gatehouse.command.Trial
+	(*Enrolment)(nil),                     // 158: gatehouse.command.Enrolment
+	(*Blocked)(nil),                       // 159: gatehouse.command.Blocked
+	(*Replay)(nil),                        // 160: gatehouse.command.Replay
+	(*Head)(nil),                          // 161: gatehouse.command.Head
+	(*Cosignature)(nil),                   // 162: gatehouse.command.Cosignature
+	(*Authority)(nil),                     // 163: gatehouse.command.Authority
+	(*Ring)(nil),                          // 164: gatehouse.command.Ring
+	(*Invitation)(nil),                    // 165: gatehouse.command.Invitation
+	(*Member)(nil),                        // 166: gatehouse.command.Member
+	(*Location)(nil),                      // 167: gatehouse.command.Location
+	(*Webhook)(nil),                       // 168: gatehouse.command.Webhook
+	(*Webhooks)(nil),                      // 169: gatehouse.command.Webhooks
+	(*Secret)(nil),                        // 170: gatehouse.command.Secret
+	(*Notice)(nil),                        // 171: gatehouse.command.Notice
+	(*Backlog)(nil),                       // 172: gatehouse.command.Backlog
+	(*Triage)(nil),                        // 173: gatehouse.command.Triage
+	(*Case)(nil),                          // 174: gatehouse.command.Case
+	(*Step)(nil),                          // 175: gatehouse.command.Step
+	(*Desk)(nil),                          // 176: gatehouse.command.Desk
+	(*User)(nil),                          // 177: gatehouse.command.User
+	(*Login)(nil),                         // 178: gatehouse.command.Login
+	(*Provider)(nil),                      // 179: gatehouse.command.Provider
+	(*SetTokenIssuer)(nil),                // 180: gatehouse.command.SetTokenIssuer
+	(*EnrolTokenClient)(nil),              // 181: gatehouse.command.EnrolTokenClient
+	(*TokenIssuer)(nil),                   // 182: gatehouse.command.TokenIssuer
+	(*Group)(nil),                         // 183: gatehouse.command.Group
+	(*SetTier)(nil),                       // 184: gatehouse.command.SetTier
+	(*Tier)(nil),                          // 185: gatehouse.command.Tier
+	(*TierTarget)(nil),                    // 186: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 187: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 188: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 189: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 190: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 191: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 192: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 193: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 194: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 195: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 196: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 197: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 198: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 199: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 200: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 201: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 202: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 203: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 204: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 205: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 206: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 207: gatehouse.command.Policy
+	(*Connector)(nil),                     // 208: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 209: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 210: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 211: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 212: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 213: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 214: gatehouse.command.Quota
+	(*Usage)(nil),                         // 215: gatehouse.command.Usage
+	(*List)(nil),                          // 216: gatehouse.command.List
+	(*ListContent)(nil),                   // 217: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 218: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 219: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 220: gatehouse.command.Raised
+	(*Identity)(nil),                      // 221: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 222: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 223: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 224: gatehouse.command.Judgement
+	nil,                                   // 225: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 226: gatehouse.command.Event.FactsEntry
+	nil,                                   // 227: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 228: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 229: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 230: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	222, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	223, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
-	146, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
-	123, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
-	124, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
-	123, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
-	124, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
+	225, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	226, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	149, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
+	126, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
+	127, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
+	126, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
+	127, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
 	10,  // 11: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	123, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	126, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
 	2,   // 13: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
 	15,  // 14: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	124, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	136, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	126, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	137, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	127, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	139, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	129, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	140, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	137, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	224, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	138, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	139, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	170, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	140, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	227, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	141, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	142, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	173, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
 	32,  // 25: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
 	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	96,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	98,  // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	225, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	99,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	101, // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	228, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	164, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	98,  // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	167, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	101, // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	170, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	96,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	226, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	173, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	99,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	229, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	156, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	126, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	139, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	159, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	160, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	159, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	129, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	142, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	162, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	163, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
 	56,  // 43: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	161, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	162, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	163, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	164, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	165, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	164, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	165, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	166, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	167, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	168, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
 	68,  // 49: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	174, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	175, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	177, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	178, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	176, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	204, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	211, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	179, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	207, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	214, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	126, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	129, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
 	2,   // 59: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	91,  // 60: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	86,  // 61: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 62: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 63: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	88,  // 64: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	88,  // 65: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	88,  // 66: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	2,   // 67: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 68: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	219, // 69: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	126, // 70: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	215, // 71: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 72: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	96,  // 73: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	221, // 74: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	217, // 75: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	217, // 76: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	170, // 77: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	102, // 78: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	103, // 79: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	102, // 80: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	217, // 81: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	32,  // 82: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	170, // 83: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	107, // 84: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	32,  // 85: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	170, // 86: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	126, // 87: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	217, // 88: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	127, // 89: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	111, // 90: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	117, // 91: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	121, // 92: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	157, // 93: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 94: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	206, // 95: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	91,  // 96: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	86,  // 97: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	89,  // 98: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	90,  // 99: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	179, // 100: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	125, // 101: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	81,  // 102: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	81,  // 103: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	20,  // 104: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	125, // 105: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	125, // 106: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	128, // 107: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	129, // 108: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	130, // 109: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	130, // 110: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	137, // 111: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	131, // 112: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 113: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	145, // 114: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	141, // 115: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	145, // 116: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	144, // 117: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	144, // 118: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	146, // 119: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	146, // 120: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 121: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	146, // 122: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	146, // 123: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	149, // 124: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	150, // 125: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	153, // 126: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	153, // 127: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	153, // 128: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 129: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	164, // 130: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	167, // 131: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	165, // 132: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	170, // 133: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 134: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	172, // 135: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	137, // 136: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	172, // 137: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 138: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	164, // 139: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	125, // 140: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	180, // 141: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	179, // 142: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	124, // 143: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	180, // 144: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	183, // 145: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	183, // 146: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	188, // 147: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	194, // 148: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	195, // 149: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	197, // 150: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	197, // 151: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	197, // 152: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 153: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 154: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	202, // 155: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 156: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 157: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	166, // 158: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	205, // 159: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	167, // 160: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 161: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 162: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	210, // 163: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	209, // 164: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 165: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	219, // 166: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	219, // 167: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	219, // 168: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	216, // 169: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	215, // 170: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	210, // 171: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	214, // 172: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	170, // 173: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	220, // 174: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 175: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 176: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	215, // 177: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 178: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	210, // 179: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	227, // 180: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	227, // 181: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	227, // 182: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	183, // [183:183] is the sub-list for method output_type
-	183, // [183:183] is the sub-list for method input_type
-	183, // [183:183] is the sub-list for extension type_name
-	180, // [180:183] is the sub-list for extension extendee
-	0,   // [0:180] is the sub-list for field type_name
+	82,  // 60: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	94,  // 61: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	89,  // 62: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 63: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 64: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	91,  // 65: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	91,  // 66: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	91,  // 67: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	2,   // 68: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 69: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	222, // 70: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	129, // 71: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	218, // 72: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 73: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	99,  // 74: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	224, // 75: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	220, // 76: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	220, // 77: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	173, // 78: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	105, // 79: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	106, // 80: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	105, // 81: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	220, // 82: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	32,  // 83: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	173, // 84: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	110, // 85: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	32,  // 86: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	173, // 87: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	129, // 88: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	220, // 89: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	130, // 90: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	114, // 91: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	120, // 92: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	124, // 93: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	160, // 94: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 95: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	82,  // 96: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	209, // 97: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	94,  // 98: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	89,  // 99: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	92,  // 100: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	93,  // 101: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	182, // 102: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	128, // 103: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	81,  // 104: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	81,  // 105: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	20,  // 106: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	128, // 107: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	128, // 108: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	131, // 109: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	132, // 110: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	133, // 111: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	133, // 112: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	140, // 113: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	134, // 114: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 115: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	148, // 116: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	144, // 117: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	148, // 118: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	147, // 119: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	147, // 120: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	149, // 121: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	149, // 122: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 123: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	149, // 124: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	149, // 125: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	152, // 126: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	153, // 127: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	156, // 128: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	156, // 129: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	156, // 130: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 131: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	167, // 132: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	170, // 133: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	168, // 134: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	173, // 135: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 136: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	175, // 137: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	140, // 138: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	175, // 139: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 140: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	167, // 141: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	128, // 142: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	183, // 143: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	182, // 144: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	127, // 145: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	183, // 146: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	186, // 147: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	186, // 148: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	191, // 149: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	197, // 150: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	198, // 151: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	200, // 152: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	200, // 153: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	200, // 154: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 155: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 156: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	205, // 157: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 158: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 159: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	169, // 160: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	208, // 161: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	170, // 162: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 163: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 164: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	213, // 165: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	212, // 166: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 167: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	222, // 168: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	222, // 169: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	222, // 170: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	219, // 171: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	218, // 172: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	213, // 173: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	217, // 174: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	173, // 175: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	223, // 176: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 177: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 178: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	218, // 179: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 180: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	213, // 181: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	230, // 182: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	230, // 183: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	230, // 184: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	185, // [185:185] is the sub-list for method output_type
+	185, // [185:185] is the sub-list for method input_type
+	185, // [185:185] is the sub-list for extension type_name
+	182, // [182:185] is the sub-list for extension extendee
+	0,   // [0:182] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -19108,7 +19333,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   226,
+			NumMessages:   229,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

@@ -119,7 +119,7 @@ type WrappedKey struct {
 
 // Rewrap rewraps subject keys with the active erasure keys of their shards. It works on a batch so that each
 // erasure key is decrypted only once. Keys that can no longer be decrypted are omitted, with the reasons in
-// lost.
+// lost. It works for a locked tenant; for an unlocked one that has a secret, it also protects the keys.
 func (t *Tenant) Rewrap(all []WrappedKey) (fresh []WrappedKey, lost []error, err error) {
 	err = t.withKeys(func(k *tenantKeys) error {
 		e, err := t.erasureKeys()
@@ -127,9 +127,13 @@ func (t *Tenant) Rewrap(all []WrappedKey) (fresh []WrappedKey, lost []error, err
 			return err
 		}
 		w := k.newUnwrapper()
-		ready := map[*erasureKey]*recordCipher{}
-		open := func(shard byte, k *erasureKey) (*recordCipher, error) {
-			if b := ready[k]; b != nil {
+		type use struct {
+			*erasureKey
+			recordType
+		}
+		ready := map[use]*recordCipher{}
+		open := func(shard byte, k *erasureKey, kind recordType) (*recordCipher, error) {
+			if b := ready[use{k, kind}]; b != nil {
 				return b, nil
 			}
 			var erasure key
@@ -137,12 +141,12 @@ func (t *Tenant) Rewrap(all []WrappedKey) (fresh []WrappedKey, lost []error, err
 			if err := w.open(&erasure, t.id, shard, k); err != nil {
 				return nil, err
 			}
-			b, err := erasure.newCipher(typeSubjectKey, k.epoch)
-			ready[k] = b
+			b, err := erasure.newCipher(kind, k.epoch)
+			ready[use{k, kind}] = b
 			return b, err
 		}
 		for _, u := range all {
-			moved, err := t.rewrapSubjectKey(e, u, open)
+			moved, err := t.rewrapSubjectKey(k, e, u, open)
 			switch {
 			case errors.Is(err, ErrErased), errors.Is(err, ErrAltered), errors.Is(err, ErrWrongKey), errors.Is(err, ErrFormat):
 				lost = append(lost, fmt.Errorf("subject %s: %w", u.Subject, err))
@@ -157,7 +161,8 @@ func (t *Tenant) Rewrap(all []WrappedKey) (fresh []WrappedKey, lost []error, err
 	return fresh, lost, err
 }
 
-func (t *Tenant) rewrapSubjectKey(e *erasureKeys, u WrappedKey, open func(byte, *erasureKey) (*recordCipher, error)) ([]byte, error) {
+func (t *Tenant) rewrapSubjectKey(k *tenantKeys, e *erasureKeys, u WrappedKey,
+	open func(byte, *erasureKey, recordType) (*recordCipher, error)) ([]byte, error) {
 	h, err := parseHeader(u.Key)
 	if err != nil {
 		return nil, err
@@ -171,25 +176,33 @@ func (t *Tenant) rewrapSubjectKey(e *erasureKeys, u WrappedKey, open func(byte, 
 	if err != nil {
 		return nil, err
 	}
-	from, err := open(shard, before)
-	if err != nil {
-		return nil, err
-	}
-	to, err := open(shard, after)
+	kind := subjectRecordType(u.Key)
+	from, err := open(shard, before, kind)
 	if err != nil {
 		return nil, err
 	}
 	parts := wrapParts(t.id, u.Subject, shard)
-	var own key
-	defer clear(own[:])
-	if err := from.openKey(&own, u.Key, parts...); err != nil {
+	plaintext, err := from.openSubjectRecord(u.Key, parts...)
+	if err != nil {
 		return nil, err
 	}
-	return to.seal(own[:], parts...), nil
+	defer clear(plaintext)
+	if kind == typeSubjectKey {
+		kind, plaintext, err = k.encodeSubjectKey((*key)(plaintext))
+		defer clear(plaintext)
+		if err != nil {
+			return nil, err
+		}
+	}
+	to, err := open(shard, after, kind)
+	if err != nil {
+		return nil, err
+	}
+	return to.seal(plaintext, parts...), nil
 }
 
 // SealTransient encrypts a tenant's value that becomes unreadable at the next erasure of any of its subjects.
-// The key is derived from all active erasure keys.
+// The key is derived from all active erasure keys, and from the tenant's secret if it has one.
 func (t *Tenant) SealTransient(place FieldLocation, plaintext []byte) (sealed []byte, err error) {
 	if err := checkSealArgs(place, plaintext); err != nil {
 		return nil, err
@@ -246,7 +259,7 @@ func (e *erasureKeys) epochSum() (n uint32, err error) {
 }
 
 func (t *Tenant) withTransientKey(f func(k *key, now uint32) error) error {
-	return t.withKeys(func(k *tenantKeys) error {
+	return t.withUnlockedKeys(func(k *tenantKeys) error {
 		e, err := t.erasureKeys()
 		if err != nil {
 			return err
@@ -269,6 +282,9 @@ func (t *Tenant) withTransientKey(f func(k *key, now uint32) error) error {
 				return err
 			}
 			all.Write(erasure[:])
+		}
+		if k.since != 0 {
+			all.Write(k.secret[:])
 		}
 		all.Sum(passing[:0])
 		return f(&passing, now)

@@ -9,6 +9,9 @@ var (
 	ErrNotSealed = errors.New("is not sealed: nothing to unseal")
 	ErrTooSoon   = errors.New("too soon after a failed attempt to unseal")
 
+	// ErrLocked means that a tenant's secret is not in memory. It also matches ErrSealed, so test for it first.
+	ErrLocked error = lockedError{}
+
 	// Errors about the secrets given to unseal.
 	ErrWrongPassphrase = errors.New("does not match any passphrase slot: check the keyboard layout and try again")
 	ErrWeakPassphrase  = errors.New("passphrase must have 15 to 1024 characters")

@@ -53,6 +53,10 @@ const (
 	typeTransient         recordType = 10
 	typeRootLink          recordType = 11 // the next root key; parts: cluster, its version
 	typeRotatedTenantKeys recordType = 12 // a tenant's keys after a rotation; parts: cluster, tenant
+
+	typeProtectedTenantKeys recordType = 20 // like 12, for a tenant that has a secret
+	typeProtectedSubjectKey recordType = 21 // like 6, with an inner layer from the tenant's secret
+	typeRestrictedField     recordType = 22 // like 8, under the subject's restricted key
 )
 
 // label returns the HKDF info of the record type's key, or "" for an unknown type.
@@ -76,6 +80,12 @@ func (r recordType) label() string {
 		return "gatehouse/subject/field/1"
 	case typeClusterField:
 		return "gatehouse/ring/field/1"
+	case typeProtectedTenantKeys:
+		return "gatehouse/ring/protected-tenant/1"
+	case typeProtectedSubjectKey:
+		return "gatehouse/erasure/wrap-protected/1"
+	case typeRestrictedField:
+		return "gatehouse/restricted/field/1"
 	case typeTransient:
 		return "gatehouse/erasures/field/1"
 	case typeRootLink:

@@ -76,6 +76,7 @@ func (s *Store) Seal() {
 	s.page = nil
 	s.ring.Store(nil)
 	s.tenants.Clear()
+	s.secrets.Clear()
 }
 
 // tryUnseal runs one rate-limited unseal attempt. open fills in the root key or returns an error.

@@ -34,6 +34,7 @@ type Store struct {
 	mu      sync.RWMutex // read-locked to use keys, write-locked to replace them
 	page    *keyPage     // nil while sealed
 	tenants sync.Map     // id → *Tenant of this page
+	secrets sync.Map     // secretID → a tenant's secret, masked by this page
 }
 
 // firstRoot is the version of the root key that Create makes.

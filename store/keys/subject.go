@@ -16,7 +16,9 @@ type Subject struct {
 	id     string
 	shard  byte
 	epoch  uint32
-	masked []byte // the subject key
+	masked []byte // the subject key, or only the restricted key
+
+	restricted bool
 }
 
 // Shard returns the erasure key shard of a subject. Sharding reduces the number of subject keys to rewrap
@@ -29,7 +31,7 @@ func Shard(subject string) byte {
 // key.
 func EpochOf(wrapped []byte) uint32 {
 	h, err := parseHeader(wrapped)
-	if err != nil || h.typ != typeSubjectKey || len(wrapped) != wrappedSize {
+	if err != nil || (h.typ != typeSubjectKey || len(wrapped) != wrappedSize) && !IsProtected(wrapped) {
 		return 0
 	}
 	return h.version
@@ -46,7 +48,7 @@ func (t *Tenant) addSubject(subject string, fill func([]byte) error) (u *Subject
 	if err := checkName("subject", subject); err != nil {
 		return nil, nil, err
 	}
-	err = t.withKeys(func(k *tenantKeys) error {
+	err = t.withUnlockedKeys(func(k *tenantKeys) error {
 		u = &Subject{tenant: t, id: subject, shard: Shard(subject)}
 		e, err := t.erasureKeys()
 		if err != nil {
@@ -66,8 +68,12 @@ func (t *Tenant) addSubject(subject string, fill func([]byte) error) (u *Subject
 		if err := fill(own[:]); err != nil {
 			return err
 		}
-		wrapped, err = erasure.seal(typeSubjectKey, u.epoch, own[:], u.wrapParts()...)
+		kind, plaintext, err := k.encodeSubjectKey(&own)
+		defer clear(plaintext)
 		if err != nil {
+			return err
+		}
+		if wrapped, err = erasure.seal(kind, u.epoch, plaintext, u.wrapParts()...); err != nil {
 			return err
 		}
 		u.masked, err = t.page.mask(own[:])
@@ -81,6 +87,17 @@ func (t *Tenant) addSubject(subject string, fill func([]byte) error) (u *Subject
 
 // Subject unwraps a subject's key. It returns ErrErased if the erasure key of its epoch was destroyed.
 func (t *Tenant) Subject(subject string, wrapped []byte) (*Subject, error) {
+	return t.unwrapSubject(subject, wrapped, false)
+}
+
+// RestrictedSubject is like Subject, but also works for a locked tenant. The handle opens only what such handles have
+// sealed, and derives no blob's key. Its values are erased with the subject, but the tenant's secret does not protect
+// them. A handle from Subject opens them too.
+func (t *Tenant) RestrictedSubject(subject string, wrapped []byte) (*Subject, error) {
+	return t.unwrapSubject(subject, wrapped, true)
+}
+
+func (t *Tenant) unwrapSubject(subject string, wrapped []byte, restricted bool) (*Subject, error) {
 	if err := checkName("subject", subject); err != nil {
 		return nil, err
 	}
@@ -88,7 +105,7 @@ func (t *Tenant) Subject(subject string, wrapped []byte) (*Subject, error) {
 	if err != nil {
 		return nil, err
 	}
-	u := &Subject{tenant: t, id: subject, shard: Shard(subject), epoch: h.version}
+	u := &Subject{tenant: t, id: subject, shard: Shard(subject), epoch: h.version, restricted: restricted}
 	err = t.withKeys(func(k *tenantKeys) error {
 		e, err := t.erasureKeys()
 		if err != nil {
@@ -104,7 +121,20 @@ func (t *Tenant) Subject(subject string, wrapped []byte) (*Subject, error) {
 		if err := k.newUnwrapper().open(&erasure, t.id, u.shard, found); err != nil {
 			return err
 		}
-		if err := erasure.openKey(&own, typeSubjectKey, wrapped, u.wrapParts()...); err != nil {
+		outer, err := erasure.newCipher(subjectRecordType(wrapped), 0)
+		if err != nil {
+			return err
+		}
+		plaintext, err := outer.openSubjectRecord(wrapped, u.wrapParts()...)
+		if err != nil {
+			return err
+		}
+		defer clear(plaintext)
+		decode := k.decodeSubjectKey
+		if restricted {
+			decode = decodeRestrictedKey
+		}
+		if err := decode(&own, plaintext); err != nil {
 			return err
 		}
 		u.masked, err = t.page.mask(own[:])
@@ -146,6 +176,9 @@ func (u *Subject) withKey(f func(k *key) error) error {
 	if _, err := e.find(u.shard, u.epoch); err != nil {
 		return err
 	}
+	if !u.restricted && t.Locked() {
+		return ErrLocked
+	}
 	b, err := t.page.unmask(u.masked)
 	if err != nil {
 		return err
@@ -161,8 +194,12 @@ func (u *Subject) Seal(place FieldLocation, plaintext []byte) (sealed []byte, er
 	if err := checkSealArgs(place, plaintext); err != nil {
 		return nil, err
 	}
+	kind := typeSubjectField
+	if u.restricted {
+		kind = typeRestrictedField
+	}
 	err = u.withKey(func(k *key) error {
-		sealed, err = k.seal(typeSubjectField, subjectKeyVersion, plaintext, u.aadParts(place)...)
+		sealed, err = k.seal(kind, subjectKeyVersion, plaintext, u.aadParts(place)...)
 		return err
 	})
 	return sealed, err
@@ -174,7 +211,19 @@ func (u *Subject) Open(place FieldLocation, sealed []byte) (plaintext []byte, er
 		return nil, err
 	}
 	err = u.withKey(func(k *key) error {
-		plaintext, err = k.open(typeSubjectField, sealed, u.aadParts(place)...)
+		kind := typeSubjectField
+		if len(sealed) >= headerSize && recordType(sealed[2]) == typeRestrictedField {
+			kind = typeRestrictedField
+		}
+		switch {
+		case u.restricted && kind != typeRestrictedField:
+			return ErrLocked
+		case !u.restricted && kind == typeRestrictedField:
+			if *k, err = k.restrictedKey(); err != nil {
+				return err
+			}
+		}
+		plaintext, err = k.open(kind, sealed, u.aadParts(place)...)
 		return err
 	})
 	return plaintext, err
@@ -186,6 +235,9 @@ func (u *Subject) aadParts(p FieldLocation) []string {
 
 // Object derives the key of one blob from its salt and header.
 func (u *Subject) Object(salt [32]byte, header []byte) (object [32]byte, err error) {
+	if u.restricted {
+		return object, ErrLocked
+	}
 	err = u.withKey(func(k *key) error {
 		sum := sha256.Sum256(header)
 		derived, err := hkdf.Key(sha256.New, k[:], salt[:], "gatehouse/blob/1"+string(sum[:]), keySize)

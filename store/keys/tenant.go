@@ -25,6 +25,8 @@ type Tenant struct {
 	wrapped []byte
 	kind    recordType
 	masked  []byte // the tenant's keys, encoded according to kind
+
+	protection protection
 }
 
 // NewTenant generates a tenant's key, wrapped by the key-ring, and its erasure keys, which are durable when
@@ -121,7 +123,7 @@ func (s *Store) Tenant(tenant string, wrapped []byte) (*Tenant, error) {
 		return nil, fmt.Errorf("tenant %s: %w", tenant, err)
 	}
 	defer k.clear()
-	t := &Tenant{store: s, page: s.page, id: tenant, wrapped: bytes.Clone(wrapped)}
+	t := &Tenant{store: s, page: s.page, id: tenant, wrapped: bytes.Clone(wrapped), protection: k.protection}
 	kind, plaintext := k.encode()
 	defer clear(plaintext)
 	t.kind = kind
@@ -158,7 +160,15 @@ func (t *Tenant) unmaskKeys() (*tenantKeys, error) {
 		return nil, err
 	}
 	defer clear(b)
-	return decodeTenantKeys(t.kind, b)
+	k, err := decodeTenantKeys(t.kind, b)
+	if err != nil {
+		return nil, err
+	}
+	if err := t.loadSecret(k); err != nil {
+		k.clear()
+		return nil, err
+	}
+	return k, nil
 }
 
 // BlindIndex returns a 32-byte blind index. Equal values with the same tenant and label have equal indexes,
@@ -190,8 +200,13 @@ func (t *Tenant) Seal(place FieldLocation, plaintext []byte) (sealed []byte, err
 	if err := checkSealArgs(place, plaintext); err != nil {
 		return nil, err
 	}
-	err = t.withKeys(func(k *tenantKeys) error {
-		sealed, err = k.seal(typeTenantField, plaintext, t.aadParts(place)...)
+	err = t.withUnlockedKeys(func(k *tenantKeys) error {
+		one, err := k.fieldKey(k.all[0].version)
+		if err != nil {
+			return err
+		}
+		defer clear(one[:])
+		sealed, err = one.seal(typeTenantField, k.all[0].version, plaintext, t.aadParts(place)...)
 		return err
 	})
 	return sealed, err
@@ -202,8 +217,17 @@ func (t *Tenant) Open(place FieldLocation, sealed []byte) (plaintext []byte, err
 	if err := checkOpenArgs(place, sealed); err != nil {
 		return nil, err
 	}
-	err = t.withKeys(func(k *tenantKeys) error {
-		plaintext, err = k.open(typeTenantField, sealed, t.aadParts(place)...)
+	err = t.withUnlockedKeys(func(k *tenantKeys) error {
+		h, err := parseHeader(sealed)
+		if err != nil {
+			return err
+		}
+		one, err := k.fieldKey(h.version)
+		if err != nil {
+			return err
+		}
+		defer clear(one[:])
+		plaintext, err = one.open(typeTenantField, sealed, t.aadParts(place)...)
 		return err
 	})
 	return plaintext, err

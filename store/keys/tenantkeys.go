@@ -15,6 +15,10 @@ type tenantKeys struct {
 	// indexes holds the blind index keys by label. They are stored at the first rotation, so that existing
 	// indexes stay valid after the key they were derived from is destroyed.
 	indexes map[string]key
+
+	protection
+	secret key  // of a protected tenant, unless it is locked
+	locked bool // set by Tenant.unmaskKeys
 }
 
 type tenantKey struct {
@@ -32,6 +36,7 @@ func blindIndexLabels() []string {
 func (k *tenantKeys) clear() {
 	clear(k.all)
 	clear(k.indexes)
+	clear(k.secret[:])
 }
 
 // find returns the key whose version a record names.
@@ -50,14 +55,6 @@ func (k *tenantKeys) find(record []byte) (*key, error) {
 
 func (k *tenantKeys) seal(r recordType, plaintext []byte, parts ...string) ([]byte, error) {
 	return k.all[0].key.seal(r, k.all[0].version, plaintext, parts...)
-}
-
-func (k *tenantKeys) open(r recordType, record []byte, parts ...string) ([]byte, error) {
-	one, err := k.find(record)
-	if err != nil {
-		return nil, err
-	}
-	return one.open(r, record, parts...)
 }
 
 // unwrapper decrypts erasure keys, caching one cipher per tenant key.
@@ -102,7 +99,7 @@ func (k *tenantKeys) encode() (r recordType, b []byte) {
 	if len(k.all) == 1 && k.all[0].version == 1 {
 		return typeTenantKey, slices.Clone(k.all[0].key[:])
 	}
-	b = make([]byte, 0, 1+len(k.all)*(4+keySize)+1+len(k.indexes)*(1+maxName+keySize))
+	b = make([]byte, 0, 1+len(k.all)*(4+keySize)+1+len(k.indexes)*(1+maxName+keySize)+maxProtectionSize)
 	b = append(b, byte(len(k.all)))
 	for _, one := range k.all {
 		b = append(binary.BigEndian.AppendUint32(b, one.version), one.key[:]...)
@@ -111,6 +108,9 @@ func (k *tenantKeys) encode() (r recordType, b []byte) {
 	for _, label := range slices.Sorted(maps.Keys(k.indexes)) {
 		one := k.indexes[label]
 		b = append(append(append(b, byte(len(label))), label...), one[:]...)
+	}
+	if k.since != 0 {
+		return typeProtectedTenantKeys, k.appendProtection(b)
 	}
 	return typeRotatedTenantKeys, b
 }
@@ -137,6 +137,9 @@ func decodeTenantKeys(r recordType, b []byte) (*tenantKeys, error) {
 		copy(one[:], c.readBytes(keySize))
 		k.indexes[label], before = one, label
 	}
+	if r == typeProtectedTenantKeys {
+		k.readProtection(c)
+	}
 	c.require(len(c.rest) == 0, "end")
 	if c.err != nil {
 		k.clear()
@@ -153,8 +156,8 @@ func (s *Store) decryptTenantKeys(tenant string, wrapped []byte) (*tenantKeys, e
 		return nil, err
 	}
 	kind := typeTenantKey
-	if recordType(wrapped[2]) == typeRotatedTenantKeys {
-		kind = typeRotatedTenantKeys
+	if r := recordType(wrapped[2]); r == typeRotatedTenantKeys || r == typeProtectedTenantKeys {
+		kind = r
 	}
 	b, err := s.page.key(at).open(kind, wrapped, s.cluster, tenant)
 	if err != nil {
@@ -193,22 +196,24 @@ func (s *Store) RewrapTenant(tenant string, wrapped []byte) ([]byte, error) {
 // RotateTenant adds a new active key to a tenant's record. The previous key can still decrypt until
 // FinishTenantRotation.
 func (s *Store) RotateTenant(tenant string, wrapped []byte) ([]byte, error) {
-	return s.changeTenant(tenant, wrapped, func(k *tenantKeys) error {
-		indexes := map[string]key{}
-		for _, label := range blindIndexLabels() {
-			one, err := k.indexKey(label)
-			if err != nil {
-				return err
-			}
-			indexes[label] = one
-		}
-		fresh := tenantKey{version: k.all[0].version + 1}
-		if err := s.random(fresh.key[:]); err != nil {
+	return s.changeTenant(tenant, wrapped, s.addTenantKey)
+}
+
+func (s *Store) addTenantKey(k *tenantKeys) error {
+	indexes := map[string]key{}
+	for _, label := range blindIndexLabels() {
+		one, err := k.indexKey(label)
+		if err != nil {
 			return err
 		}
-		k.all, k.indexes = append([]tenantKey{fresh}, k.all...), indexes
-		return nil
-	})
+		indexes[label] = one
+	}
+	fresh := tenantKey{version: k.all[0].version + 1}
+	if err := s.random(fresh.key[:]); err != nil {
+		return err
+	}
+	k.all, k.indexes = append([]tenantKey{fresh}, k.all...), indexes
+	return nil
 }
 
 // FinishTenantRotation destroys all of a tenant's keys except the active one.
@@ -251,11 +256,16 @@ func (s *Store) PrepareErasureRewrap(tenants []*Tenant) (*RingChange, error) {
 }
 
 // OldKeyPrefixes returns the prefixes of the records encrypted with the tenant's previous keys, excluding
-// erasure keys. It returns nil once those keys are destroyed.
+// erasure keys. It returns nil once those keys are destroyed. Error: ErrLocked.
 func (t *Tenant) OldKeyPrefixes() (begins [][]byte, err error) {
-	err = t.withKeys(func(k *tenantKeys) error {
+	err = t.withUnlockedKeys(func(k *tenantKeys) error {
 		for i := range k.all[1:] {
-			_, id, err := k.all[1+i].key.derive(typeTenantField)
+			one, err := k.fieldKey(k.all[1+i].version)
+			if err != nil {
+				return err
+			}
+			_, id, err := one.derive(typeTenantField)
+			clear(one[:])
 			if err != nil {
 				return err
 			}

@@ -80,12 +80,17 @@ func (x *TenantSecrets) decode() (*tenantKeys, error) {
 }
 
 // Export returns the tenant's keys in plaintext. The caller must encrypt them before they leave the process,
-// and then clear them.
+// and then clear them. The keys of a protected tenant are returned combined with its secret, so the receiver
+// needs no HSM. Error: ErrLocked.
 func (t *Tenant) Export() (x *TenantSecrets, err error) {
-	err = t.withKeys(func(k *tenantKeys) error {
+	err = t.withUnlockedKeys(func(k *tenantKeys) error {
 		x = &TenantSecrets{Indexes: map[string][]byte{}}
 		for i := range k.all {
-			x.Keys = append(x.Keys, TenantSecret{k.all[i].version, bytes.Clone(k.all[i].key[:])})
+			one, err := k.fieldKey(k.all[i].version)
+			if err != nil {
+				return err
+			}
+			x.Keys = append(x.Keys, TenantSecret{k.all[i].version, one[:]})
 		}
 		for _, label := range blindIndexLabels() {
 			one, err := k.indexKey(label)
@@ -101,6 +106,9 @@ func (t *Tenant) Export() (x *TenantSecrets, err error) {
 
 // Export returns the subject's key in plaintext, under the same conditions as Tenant.Export.
 func (u *Subject) Export() (secret []byte, err error) {
+	if u.restricted {
+		return nil, ErrLocked
+	}
 	err = u.withKey(func(k *key) error {
 		secret = bytes.Clone(k[:])
 		return nil

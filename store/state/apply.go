@@ -250,6 +250,10 @@ func (a *applier) dispatch(payload proto.Message) error {
 		return a.setTokenIssuer(p.Issuer)
 	case *command.EnrolTokenClient:
 		return a.enrolTokenClient(p.Client)
+	case *command.SetTenantKey:
+		return a.setTenantKey(p)
+	case *command.NoteProtected:
+		return a.noteProtected(p)
 	case *command.SetTariff:
 		return a.setTariff(p.Tariff)
 	case *command.SuspendTenant:

@@ -125,6 +125,9 @@ func (c *checker) run(tx *bolt.Tx) (err error) {
 		if ok {
 			err = c.expect(r.Id == string(k), "tenant", describeRow(tenants, k), "the tenant's key does not match its content")
 		}
+		if ok && err == nil {
+			err = c.checkHSMKey(r)
+		}
 		if err != nil {
 			return err
 		}

@@ -25,6 +25,8 @@ const (
 	Exists             Refusal = "exists"
 	Malformed          Refusal = "malformed" // the proposer omitted a required field
 	NoTenant           Refusal = "no_tenant"
+	TenantKeyChanged   Refusal = "tenant_key_changed" // the tenant's key was replaced in the meantime
+	HSMKeyInUse        Refusal = "hsm_key_in_use"     // another tenant has this key in the HSM
 	NoClient           Refusal = "no_client"
 	NoSession          Refusal = "no_session"
 	NoSubject          Refusal = "no_subject"

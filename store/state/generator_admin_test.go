@@ -42,7 +42,7 @@ func (g *generator) trustMove() {
 	g.view(func(v *state.View) { t, _ = v.Tenant("ten_a") })
 	v := &command.TrustVersion{Id: g.name("lst"), Blob: g.name("blob")}
 	u := &command.Subject{Id: g.name("sub"), Tenant: "ten_a"}
-	u.Key = wrapped(g.shardEpoch(u.Id))
+	u.Key = g.subjectKey(u.Id)
 	g.step(g.asStaff(g.command(command.Type_PROPOSE_TRUST, "ten_a", &command.ProposeTrust{Version: v, Subject: u, Against: state.NewestTrust(t).GetId()})))
 	for _, who := range staff()[:g.r.IntN(3)] {
 		g.step(by(who, g.command(command.Type_SETTLE_TRUST, "ten_a", &command.SettleTrust{Version: v.Id, Approve: !g.oneIn(4)})))
@@ -138,7 +138,7 @@ func (g *generator) renewKeys() {
 	} else {
 		p := &command.RewrapSubjects{Renewal: renewal.Id, Tenant: "ten_a"}
 		for _, u := range outdated {
-			p.Subjects = append(p.Subjects, &command.Rewrapped{Id: u.Subject, Key: wrapped(g.shardEpoch(u.Subject))})
+			p.Subjects = append(p.Subjects, &command.Rewrapped{Id: u.Subject, Key: g.subjectKey(u.Subject)})
 		}
 		g.step(g.command(command.Type_REWRAP_SUBJECTS, "", p))
 		g.step(g.endRenewal(renewal.Id))

@@ -19,7 +19,7 @@ func (g *generator) monitoringMove() {
 	for range oneOf(g, 1, 1, 3) {
 		id := g.name("ses")
 		m := &command.MonitoredCustomer{Session: id, Identity: []byte(oneOf(g, "a", "b")),
-			Subject: &command.Subject{Id: "sub_" + id, Key: wrapped(g.shardEpoch("sub_" + id)), Reference: hash(id), CreatedNs: g.now}}
+			Subject: &command.Subject{Id: "sub_" + id, Key: g.subjectKey("sub_" + id), Reference: hash(id), CreatedNs: g.now}}
 		s := g.pick(state.Monitored, state.Unmonitored, state.Approved)
 		if g.oneIn(2) {
 			m.Subject = &command.Subject{Id: s.Subject}

@@ -45,6 +45,7 @@ func (g *generator) moves(n int) {
 		{1, g.tokenMove},
 		{1, g.standbyMove},
 		{1, g.exportMove},
+		{1, g.tenantKeyMove},
 		{2, g.presenceMove},
 		{3, g.kindMove},
 		{3, g.tierMove},
@@ -101,7 +102,7 @@ func (g *generator) newSession() string {
 	id := g.name("ses")
 	c := g.create(id, "sub_"+id, oneOf(g, "", "", "regular 1", "regular 2"))
 	p := decoded[command.CreateSession](g.t, c)
-	p.Subject.Key, p.Session.Retakes = wrapped(g.shardEpoch(p.Subject.Id)), g.oneIn(2)
+	p.Subject.Key, p.Session.Retakes = g.subjectKey(p.Subject.Id), g.oneIn(2)
 	if len(p.Subject.Reference) == 0 && g.oneIn(2) {
 		p.Session.Metadata, p.Session.Pairs = []byte("sealed"), [][]byte{hash("branch=7")}
 		p.Session.Expected = []byte("sealed")
@@ -274,7 +275,7 @@ func (g *generator) loss() *command.ListLoss {
 
 func (g *generator) importList(name string) {
 	p := g.importOf(name, g.name("lst"), g.list(name).GetActive().GetId(), oneOf[uint64](g, 100, 99, 50), g.name("entries"))
-	p.Subject.Key, p.Version.Format, p.Version.Loss = wrapped(g.shardEpoch(p.Subject.Id)), name, g.loss()
+	p.Subject.Key, p.Version.Format, p.Version.Loss = g.subjectKey(p.Subject.Id), name, g.loss()
 	g.step(g.asStaff(g.command(command.Type_IMPORT_LIST, "ten_a", p)))
 	if !g.oneIn(5) {
 		g.step(g.asStaff(g.activated(name, p.Version.Id)))
@@ -407,7 +408,7 @@ func (g *generator) blocklistMove() {
 		return
 	}
 	p := blocking(g.name("blk"), oneOf(g, "", g.pick().Id), g.now)
-	p.Subject.Key = wrapped(g.shardEpoch(p.Subject.Id))
+	p.Subject.Key = g.subjectKey(p.Subject.Id)
 	g.usePacks(p.Template)
 	g.step(g.blockWith(p))
 }

@@ -19,7 +19,7 @@ const (
 	// entry about ten milliseconds.
 	MaxShards = 4096
 	// MaxRewrapped limits the subjects rewrapped by one entry, to keep the entry short. Their keys take 110
-	// KiB.
+	// KiB, or 140 KiB if they are protected.
 	MaxRewrapped = 1000
 	// maxErasuresScanned limits the erasures read at the start of a rotation, to keep the entry short. The
 	// next rotation covers the rest.
@@ -33,9 +33,9 @@ var (
 )
 
 // hasCurrentKeyEpoch reports whether a new subject's key is wrapped by an erasure key that is not being
-// retired.
+// retired, and is protected if its tenant is.
 func (a *applier) hasCurrentKeyEpoch(u *command.Subject) bool {
-	return keys.EpochOf(u.Key) >= shardEpoch(a, a.Tenant, keys.Shard(u.Id))
+	return keys.EpochOf(u.Key) >= shardEpoch(a, a.Tenant, keys.Shard(u.Id)) && !a.lacksProtection(u)
 }
 
 // shardEpoch returns the lowest key epoch that a shard accepts, or 0 if it accepts any.

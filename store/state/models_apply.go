@@ -126,7 +126,7 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 	if m.Stage == StagePromoted {
 		return refuse(WrongStage)
 	}
-	if err := a.requireRecomputed(); err != nil {
+	if err := a.requireRecomputed(p.LockedTenants); err != nil {
 		return err
 	}
 	pending := m.Proposal

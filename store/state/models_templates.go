@@ -96,9 +96,15 @@ func (a *applier) beginRecomputation(m *command.Models) error {
 	return a.beginSweep(&command.Migration{Previous: m.Active.Model, Next: m.Other.Model})
 }
 
-// requireRecomputed refuses a step while faces of real tenants wait for their second template.
-func (a *applier) requireRecomputed() error {
-	p, _, err := templateProgress(a)
+// requireRecomputed refuses a step while faces of real tenants wait for their second template. It leaves out the
+// locked tenants, whose faces stay searchable with the other pack until they are recomputed.
+func (a *applier) requireRecomputed(locked []string) error {
+	p, byTenant, err := templateProgress(a)
+	for _, t := range byTenant {
+		if err == nil && !t.Test && slices.Contains(locked, t.Tenant) {
+			p.Waiting -= t.Waiting
+		}
+	}
 	if err == nil && !p.Finished() {
 		return refuse(Recomputing)
 	}

@@ -94,6 +94,9 @@ func (h *restoreMerger) reportCluster() error {
 		} else if then != nil && !proto.Equal(&command.Tenant{Connectors: then.Connectors}, &command.Tenant{Connectors: now.Connectors}) {
 			h.reportKeys()
 		}
+		if then != nil && !proto.Equal(then.HsmKey, now.HsmKey) {
+			h.report.add(tenantKept, now.Id, "hsm_key", "The tenant's key in the HSM is the newest one.")
+		}
 		if then != nil && !proto.Equal(then.Tariff, now.Tariff) {
 			h.report.add(tenantKept, now.Id, "tariff", "The tariff is the newest one.")
 		}

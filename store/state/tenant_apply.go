@@ -83,7 +83,7 @@ func (a *applier) loadTenant() (*command.Tenant, error) {
 
 // createTenant creates a tenant and its first client.
 func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
-	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) { // the id must also be a valid log name
+	if _, err := audit.Origin(t.GetId(), t.GetId(), 1); err != nil || !isValidTestKind(t.GetTest()) || t.HsmKey != nil { // the id must also be a valid log name
 		return refuse(Malformed)
 	}
 	if t.Id == audit.System || a.get(tenants, key(t.Id)) != nil || isImporting(a, t.Id) {

@@ -149,6 +149,7 @@ func (g *Staging) setTenant(k, v []byte) error {
 		}
 	}
 	t.Key, t.SuspendedNs, t.Requests, t.Exports, t.Imported = nil, 0, nil, nil, &command.TenantOrigin{Logs: g.Logs}
+	t.HsmKey = nil // the exported keys need no HSM
 	if err := checkImportedMessage(g.Tenant, t.ProtoReflect()); err != nil {
 		return notImportable("the tenant's row is refused because %v", err)
 	}

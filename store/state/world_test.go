@@ -45,6 +45,8 @@ var actions = map[command.Type]string{
 	command.Type_MONITOR_CUSTOMERS: "screening.file",
 	command.Type_END_MONITORING:    "monitoring.end",
 	command.Type_CHANGE_POLICY:     "rules.activate", command.Type_SETTLE_POLICY: "rules.approve", command.Type_SET_QUOTA: "tenant.change",
+	command.Type_SET_TENANT_KEY: "tenant.key",
+	command.Type_NOTE_PROTECTED: "tenant.key",
 	command.Type_CANCEL_SESSION: "session.cancel", command.Type_UNLOCK_SUBJECT: "subject.unlock",
 	command.Type_BEGIN_IMPORT: "tenant.import.begin", command.Type_FINISH_IMPORT: "tenant.import",
 	command.Type_ABANDON_IMPORT: "tenant.import.abandon",

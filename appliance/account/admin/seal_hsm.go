@@ -27,8 +27,21 @@ func (s *Service) HSMMethod(label string) (keys.Method, error) {
 	if err := s.State.View(requireHSMVersion); err != nil {
 		return nil, err
 	}
+	if err := s.State.View(func(v *state.View) error { return refuseTenantKey(v, label) }); err != nil {
+		return nil, err
+	}
 	s.HSM.Retry()
 	return keys.HSMKey{Token: s.HSM, Label: label}, nil
+}
+
+// refuseTenantKey keeps a tenant's key out of the seal, because withdrawing it must lock that tenant only.
+func refuseTenantKey(v *state.View, label string) error {
+	tenant, err := v.TenantOfHSMKey(label)
+	if tenant != "" {
+		return problem.New(problem.BadValue, "this key in the HSM protects the tenant %s", tenant).WithField("hsm_key").
+			WithAdvice("give the seal a key of its own")
+	}
+	return err
 }
 
 func requireHSMVersion(v *state.View) error {

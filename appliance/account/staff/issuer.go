@@ -50,6 +50,13 @@ func (p *providerCache) acquire() (done func(), err error) {
 	}
 }
 
+// DropTenant forgets the decrypted secret of a locked tenant's identity provider.
+func (s *Service) DropTenant(tenant string) {
+	s.providers.mu.Lock()
+	defer s.providers.mu.Unlock()
+	delete(s.providers.all, tenant)
+}
+
 // provider is an OpenID Connect provider after discovery.
 type provider struct {
 	tenant *command.Tenant

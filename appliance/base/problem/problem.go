@@ -61,6 +61,7 @@ const (
 	OverQuota       Kind = "over-quota"
 	TenantSuspended Kind = "tenant-suspended"
 	TenantInUse     Kind = "tenant-in-use"
+	TenantLocked    Kind = "tenant-locked"
 	Sealed          Kind = "sealed"
 	NotSealed       Kind = "not-sealed"
 	DiskFull        Kind = "disk-full"
@@ -134,6 +135,7 @@ var kinds = map[Kind]struct {
 	OverQuota:       {429, "The organisation's quota is used up", "retry after the time in Retry-After, or ask who runs the cluster for a larger quota"},
 	TenantSuspended: {403, "The organisation is suspended", "ask who runs the cluster to resume it; erasure, legal holds and the audit log still work"},
 	TenantInUse:     {409, "The tenant is still needed", "'gatehouse tenant list' shows its status"},
+	TenantLocked:    {503, "The organisation's data is locked", "ask who runs the cluster to restore the key; 'gatehouse tenant keys' shows the cause"},
 	Sealed:          {503, "The node is sealed", "unseal it with 'gatehouse unseal'"},
 	NotSealed:       {409, "The node is not sealed", "to unseal another node, name it with --server"},
 	DiskFull:        {507, "The disk is full", "free some space or enlarge the disk; stored data can still be read"},

@@ -163,6 +163,10 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.NotFound, "the blocklist entry does not exist")
 	case state.NoTenant:
 		return problem.New(problem.NotFound, "the tenant does not exist")
+	case state.TenantKeyChanged:
+		return problem.New(problem.ClusterState, "the tenant's key has changed in the meantime").WithAdvice("repeat the request")
+	case state.HSMKeyInUse:
+		return problem.New(problem.Exists, "this key in the HSM protects another tenant").WithAdvice("give each tenant a key of its own")
 	case state.NoClient:
 		return problem.New(problem.NotFound, "the client does not exist")
 	case state.SessionClosed:

@@ -175,6 +175,17 @@ func (d *Directory) Drop() {
 	}
 }
 
+// DropTenant overwrites the index of a locked tenant.
+func (d *Directory) DropTenant(tenant string) {
+	for _, t := range d.all() {
+		if t.tenant == tenant {
+			t.mu.Lock()
+			t.restart()
+			t.mu.Unlock()
+		}
+	}
+}
+
 func (t *tenantIndex) restart() {
 	t.index.wipe()
 	t.position, t.cursor, t.built = 0, "", false
@@ -185,6 +196,9 @@ func (t *tenantIndex) restart() {
 func (d *Directory) step(t *tenantIndex) (current bool, err error) {
 	if d.store.Keys.Sealed() {
 		return false, keys.ErrSealed
+	}
+	if d.store.IsLocked(t.tenant) {
+		return false, keys.ErrLocked
 	}
 	if err := d.store.State.View(t.enqueue); err != nil {
 		return false, err

@@ -38,6 +38,8 @@ type Config struct {
 	Fatal func(error)
 	// Loaded is called when all galleries are complete.
 	Loaded func()
+	// AwaitUnlock is called before the galleries are loaded, and gives locked tenants a moment. It may be nil.
+	AwaitUnlock func(context.Context)
 }
 
 // Manager holds the galleries of all tenants. It is safe for concurrent use.
@@ -53,6 +55,9 @@ type Manager struct {
 	working bool  // a task is running
 	reading progress
 	wake    chan struct{}
+
+	locked    map[string]bool    // tenants that have no galleries, because they are or were locked
+	unlocking context.CancelFunc // cancels the load of such tenants
 }
 
 // progress counts the templates loaded so far.
@@ -67,7 +72,7 @@ func New(c Config) *Manager {
 	if c.Workers <= 0 {
 		c.Workers = runtime.NumCPU()
 	}
-	return &Manager{Config: c, tenants: map[string]*tenant{}, wake: make(chan struct{}, 1)}
+	return &Manager{Config: c, tenants: map[string]*tenant{}, locked: map[string]bool{}, wake: make(chan struct{}, 1)}
 }
 
 // Load reads all galleries in the background and calls Loaded when they are complete, or at once if they
@@ -89,6 +94,9 @@ func (k *Manager) Load() {
 	k.mu.Unlock()
 	go func() {
 		defer k.loads.Done()
+		if k.AwaitUnlock != nil {
+			k.AwaitUnlock(ctx)
+		}
 		start := time.Now()
 		n, err := k.loadAll(ctx)
 		k.mu.Lock()
@@ -107,6 +115,7 @@ func (k *Manager) Load() {
 				k.Log.Warn("face templates may be written to swap: raise the limit of locked memory (LimitMEMLOCK=infinity in the unit, or ulimit -l)")
 			}
 			k.Loaded()
+			k.wakeIfLocked()
 		}
 		cancel()
 	}()
@@ -131,19 +140,7 @@ func (k *Manager) loadAll(ctx context.Context) (templates int, err error) {
 		t := k.tenants[id]
 		k.mu.Unlock()
 		if t == nil {
-			if t, err = k.loadTenant(ctx, id); err != nil {
-				return templates, fmt.Errorf("tenant %s: %w", id, err)
-			}
-			k.mu.Lock()
-			if ctx.Err() != nil { // the node was sealed meanwhile
-				k.mu.Unlock()
-				t.drop()
-				return templates, ctx.Err()
-			}
-			k.tenants[id] = t
-			k.mu.Unlock()
-			// Remove faces erased during the load now, not at the next search.
-			if err := k.syncAll(t); err != nil {
+			if err := k.addTenant(ctx, id); err != nil {
 				return templates, fmt.Errorf("tenant %s: %w", id, err)
 			}
 		}
@@ -157,6 +154,9 @@ func (k *Manager) Drop() {
 	k.mu.Lock()
 	if k.loading != nil {
 		k.loading()
+	}
+	if k.unlocking != nil {
+		k.unlocking()
 	}
 	k.ready = false
 	all := k.tenants
@@ -197,6 +197,12 @@ func (k *Manager) getTenant(id string) (*tenant, error) {
 	}
 	if !k.ready {
 		return nil, ErrLoading
+	}
+	if k.isLocked(id) {
+		return nil, keys.ErrLocked
+	}
+	if k.locked[id] {
+		return nil, ErrTenantLoading
 	}
 	if err := k.State.View(func(v *state.View) error { _, err := v.Tenant(id); return err }); err != nil {
 		return nil, err
@@ -245,7 +251,7 @@ func (k *Manager) Size() (templates int, bytes int64) {
 	return templates, bytes
 }
 
-// Wake makes Run attend to the galleries now, because the model packs have changed.
+// Wake makes Run attend to the galleries now, because the model packs have changed or a tenant was unlocked.
 func (k *Manager) Wake() {
 	select {
 	case k.wake <- struct{}{}:
@@ -274,6 +280,7 @@ func (k *Manager) Run(ctx context.Context) {
 			continue
 		}
 		k.adoptImported()
+		k.loadUnlocked(ctx)
 		for _, t := range k.loadedTenants() {
 			if err := k.maintain(ctx, t); err != nil && ctx.Err() == nil && !isDropped(err) && !errors.Is(err, modelset.ErrNotLoaded) {
 				k.Log.Warn("maintenance of a gallery failed", "tenant", t.id, "error", err)

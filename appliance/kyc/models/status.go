@@ -182,7 +182,7 @@ func (s *Service) nextStep(now snapshot) advice {
 		return advice{what: fmt.Sprintf("wait until %s is loaded on %s", now.Other.Name, strings.Join(lacking, ", "))}
 	case now.Stage == state.StageImported:
 		return advice{"try the pack on live traffic, without effect on decisions", "'gatehouse models shadow'", "press “Start the shadow”"}
-	case !now.total.Finished():
+	case now.total.Counting || now.total.Waiting > s.waitingInLockedTenants(now):
 		return advice{what: "wait until the recomputation has finished"}
 	case isRolledBackAutomatically(now.Models):
 		return advice{"find the cause of the rollback; then start the canary again, or abandon the pack",

@@ -59,6 +59,9 @@ func (s *Service) Take(ctx context.Context, c access.Caller, step Step, idem *pr
 		return problem.New(problem.ClusterState, "the pending proposal has changed in the meantime").WithAdvice("look at it, and decide again")
 	}
 	p := step.command(now.Models, c.Tenant)
+	if p.Step == state.StepCanary || p.Step == state.StepPromote {
+		p.LockedTenants = s.lockedTenants(now)
+	}
 	if err := s.checkNodes(now, p); err != nil {
 		return err
 	}
@@ -72,6 +75,26 @@ func (s *Service) Take(ctx context.Context, c access.Caller, step Step, idem *pr
 		return failed
 	}
 	return explainRefusal(now, step, state.Refusal(a.Refusal), err)
+}
+
+// lockedTenants returns the tenants whose faces wait because they are locked. One tenant must not hold up the others.
+func (s *Service) lockedTenants(now snapshot) (all []string) {
+	for _, p := range now.tenants {
+		if p.Waiting > 0 && s.Store.IsLocked(p.Tenant) {
+			all = append(all, p.Tenant)
+		}
+	}
+	return all
+}
+
+// waitingInLockedTenants returns the part of the total's waiting faces that no step waits for.
+func (s *Service) waitingInLockedTenants(now snapshot) (faces uint64) {
+	for _, p := range now.tenants {
+		if !p.Test && s.Store.IsLocked(p.Tenant) {
+			faces += p.Waiting
+		}
+	}
+	return faces
 }
 
 // command returns the step's command, with the defaults filled in.

@@ -30,6 +30,8 @@ import (
 // outcome is unknown.
 func (p *Pipeline) classifyError(err error) error {
 	switch {
+	case errors.Is(err, keys.ErrLocked), errors.Is(err, facesearch.ErrTenantLoading): // the other tenants' jobs go on
+		return fmt.Errorf("%w: %w", jobs.ErrDeferred, err)
 	case errors.Is(err, keys.ErrSealed), errors.Is(err, facesearch.ErrLoading), errors.Is(err, screening.ErrLoading):
 		return fmt.Errorf("%w: %w", jobs.ErrLater, err)
 	case errors.Is(err, modelset.ErrNotLoaded), errors.Is(err, onnx.ErrClosed), errors.Is(err, face.ErrModelMismatch):
@@ -49,6 +51,16 @@ func (p *Pipeline) classifyError(err error) error {
 		return nil
 	}
 	return err
+}
+
+// handleLocked lets the job of a locked tenant wait. The other nodes try it first, because the HSM may be out of reach
+// only here.
+func (p *Pipeline) handleLocked(ctx context.Context, row *command.Session) error {
+	to := p.nodes.AssignOther()
+	if to == p.store.Node || row.Attempt > maxFetchAttempts {
+		return p.classifyError(keys.ErrLocked)
+	}
+	return p.classifyError(ignoreStale(p.reassign(ctx, row, "tenant_locked", to)))
 }
 
 // Failed fails a session after an error that was not caused by an unusable picture.

@@ -185,6 +185,9 @@ func (p *Pipeline) runAttempt(ctx context.Context, j jobs.Job) error {
 	if err != nil {
 		return err
 	}
+	if p.store.IsLocked(j.Tenant) {
+		return p.handleLocked(ctx, row)
+	}
 	test, err := p.store.TestKind(j.Tenant)
 	if err != nil {
 		return err

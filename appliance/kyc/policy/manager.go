@@ -157,6 +157,13 @@ func (k *Manager) loadDocuments(tenant string) (*documents, error) {
 	return p, nil
 }
 
+// DropTenant forgets the decrypted rules and settings of a locked tenant.
+func (k *Manager) DropTenant(tenant string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	delete(k.cache, tenant)
+}
+
 // ErrNewer means that a newer release activated a version that this release cannot read.
 var ErrNewer = errors.New("the active policy needs a newer release than this node runs")
 

@@ -95,6 +95,9 @@ func (s *Service) Step(ctx context.Context) (moved bool, err error) {
 		return false, err
 	}
 	for _, t := range tenants {
+		if s.Store.Keys.TenantLocked(t.Id, t.Key) {
+			continue
+		}
 		committed, failure := s.recomputeBatch(ctx, t)
 		if moved = moved || committed; err == nil && failure != nil {
 			err = fmt.Errorf("tenant %s: %w", t.Id, failure)

@@ -74,6 +74,12 @@ func (s *Store) TenantKey(tenant string) (*keys.Tenant, error) {
 	return s.Keys.Tenant(tenant, row.Key)
 }
 
+// IsLocked reports whether this node lacks the key in the HSM that a tenant needs.
+func (s *Store) IsLocked(tenant string) bool {
+	t, err := s.TenantKey(tenant)
+	return err == nil && t.Locked()
+}
+
 // Subject opens a subject's key and returns it with the subject's row. For an erased subject it
 // returns the row and an error.
 func (s *Store) Subject(tenant, subject string) (*keys.Subject, *command.Subject, error) {
@@ -103,6 +109,19 @@ func (s *Store) Subject(tenant, subject string) (*keys.Subject, *command.Subject
 func (s *Store) SubjectKey(tenant, subject string) (*keys.Subject, error) {
 	u, _, err := s.Subject(tenant, subject)
 	return u, err
+}
+
+// SubjectKeyEvenIfLocked is SubjectKey, but returns the subject's restricted key if the tenant is locked.
+func (s *Store) SubjectKeyEvenIfLocked(tenant, subject string) (*keys.Subject, error) {
+	u, row, err := s.Subject(tenant, subject)
+	if !errors.Is(err, keys.ErrLocked) {
+		return u, err
+	}
+	t, err := s.TenantKey(tenant)
+	if err != nil {
+		return nil, err
+	}
+	return t.RestrictedSubject(subject, row.Key)
 }
 
 // Session reads a session of the tenant.

@@ -64,7 +64,7 @@ func (s *Service) PlaceHold(ctx context.Context, c access.Caller, object, reason
 	if err != nil {
 		return nil, err
 	}
-	u, err := s.store.SubjectKey(c.Tenant, subject)
+	u, err := s.store.SubjectKeyEvenIfLocked(c.Tenant, subject)
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +144,7 @@ func (s *Service) GetHold(ctx context.Context, c access.Caller, object string) (
 
 // OpenReason decrypts the reason of a hold. It does not record the access in the audit log.
 func OpenReason(store *records.Store, h *command.Hold) (string, error) {
-	u, err := store.SubjectKey(h.Tenant, h.Subject)
+	u, err := store.SubjectKeyEvenIfLocked(h.Tenant, h.Subject)
 	if err != nil {
 		return "", err
 	}

@@ -3,6 +3,7 @@ package rollout
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -76,6 +78,9 @@ func (m *Monitor) DryRun(ctx context.Context) ([]TenantDryRun, error) {
 			continue
 		}
 		d, err := m.dryRunTenant(set, t)
+		if errors.Is(err, keys.ErrLocked) {
+			d, err = lockedDryRun(set, t), nil
+		}
 		if err != nil {
 			return nil, fmt.Errorf("dry run for tenant %s: %w", t.Id, err)
 		}
@@ -83,6 +88,12 @@ func (m *Monitor) DryRun(ctx context.Context) ([]TenantDryRun, error) {
 		all = append(all, d)
 	}
 	return all, nil
+}
+
+func lockedDryRun(set *modelset.Set, t *command.Tenant) TenantDryRun {
+	return TenantDryRun{Tenant: t.Id, Name: t.Name, Before: Thresholds{Pack: set.Active.Ref.Name}, After: Thresholds{Pack: set.Other.Ref.Name},
+		Warnings: []string{"the tenant is locked, so its thresholds are unknown; " +
+			"its faces are recomputed when it is unlocked, so do not retire a pack before that"}}
 }
 
 func (m *Monitor) dryRunTenant(set *modelset.Set, t *command.Tenant) (d TenantDryRun, err error) {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 )
 
 // listCache holds the lists in memory, so that a version is parsed and indexed once on its way from the import
@@ -134,6 +135,10 @@ func (l *listCache) load(ctx context.Context, tenant string, s *snapshot) {
 	}
 	l.mu.Unlock()
 	close(s.ready)
+	if errors.Is(err, keys.ErrLocked) {
+		l.forget(tenant) // so that the next load need not wait for retryAfter
+		return
+	}
 	if err != nil {
 		l.log.Error("a tenant's screening lists could not be loaded", "tenant", tenant, "error", err)
 		return

@@ -34,7 +34,7 @@ func (s *Service) forecastLoop(ctx context.Context) {
 // CompleteForecasts computes the forecast over all customers for each version that has been pending for
 // countAfter.
 func (s *Service) CompleteForecasts(ctx context.Context) error {
-	all, err := s.tenants()
+	all, err := s.unlockedTenants()
 	errs := []error{err}
 	for _, t := range all {
 		lists, err := s.loadLists(t.Id)

@@ -58,7 +58,7 @@ func (s *Service) rescreenLoop(ctx context.Context) {
 
 // Rescreen compares all customers with the list entries that changed since their last screening.
 func (s *Service) Rescreen(ctx context.Context) error {
-	all, err := s.tenants()
+	all, err := s.unlockedTenants()
 	if err != nil {
 		return err
 	}

@@ -54,6 +54,9 @@ func (s *Service) RescreenFully(ctx context.Context) error {
 	var errs []error
 	plans, before, failing := map[string]*rescreeningPlan{}, s.full.stalls.load(), map[string]rescreenFailure{}
 	err := s.eachPendingRescreening(func(t *command.Tenant, _ FullRescreening) {
+		if s.Keys.TenantLocked(t.Id, t.Key) {
+			return
+		}
 		r := &fullRun{s: s, caller: access.Caller{Tenant: t.Id}, plan: s.full.plans[t.Id]}
 		err := r.advance(ctx)
 		plans[t.Id] = r.plan

@@ -3,6 +3,7 @@ package screening
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -59,8 +60,14 @@ func (s *Service) Open() {
 // Drop removes all lists from memory when the node is sealed.
 func (s *Service) Drop() { s.cache.drop() }
 
+// DropTenant removes the lists of a locked tenant from memory. RescreenFully drops its plan within seconds.
+func (s *Service) DropTenant(tenant string) {
+	s.cache.prune(tenant, nil)
+	s.cache.forget(tenant)
+}
+
 func (s *Service) preloadLists(ctx context.Context) error {
-	all, err := s.tenants()
+	all, err := s.unlockedTenants()
 	if err != nil {
 		return err
 	}
@@ -75,7 +82,9 @@ func (s *Service) preloadLists(ctx context.Context) error {
 		} else if err == nil {
 			_, err = s.cache.get(ctx, t.Id, lists) // listCache.load logs any error
 		}
-		errs = append(errs, err)
+		if !errors.Is(err, keys.ErrLocked) { // locked meanwhile, which must not keep the node from being ready
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }
@@ -83,6 +92,12 @@ func (s *Service) preloadLists(ctx context.Context) error {
 func (s *Service) tenants() (all []*command.Tenant, err error) {
 	err = s.State.View(func(v *state.View) error { all, err = v.Tenants(); return err })
 	return all, err
+}
+
+// unlockedTenants returns the tenants whose lists and customers this node can decrypt. The others' work waits.
+func (s *Service) unlockedTenants() ([]*command.Tenant, error) {
+	all, err := s.tenants()
+	return slices.DeleteFunc(all, func(t *command.Tenant) bool { return s.Keys.TenantLocked(t.Id, t.Key) }), err
 }
 
 // Ready reports whether the lists that were active at startup are loaded, and if not, why. A list that fails

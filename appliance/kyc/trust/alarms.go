@@ -2,11 +2,13 @@ package trust
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -27,7 +29,7 @@ func (s *Service) Alarms(ctx context.Context) (Alarms, error) {
 	now := s.store.Now()
 	for _, t := range tenants {
 		set, err := s.loadOrProbe(ctx, t, t.Trust, true)
-		if err != nil {
+		if err != nil && !errors.Is(err, keys.ErrLocked) { // which has an alarm of its own
 			unreadable = append(unreadable, fmt.Sprintf("tenant %s: %v", t.Id, err))
 		}
 		if since := t.Trust.GetStaleNs(); t.Test != "" || since == 0 || since > now.UnixNano() {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 )
 
 const (
@@ -68,6 +69,9 @@ func (s *Service) loadOrProbe(ctx context.Context, t *command.Tenant, v *command
 	if err != nil && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
+	if errors.Is(err, keys.ErrLocked) { // not remembered, or the first verifications after the lock would trust nothing
+		return nil, err
+	}
 	if err != nil {
 		s.store.Log.Error("a version of the trust store cannot be loaded, so nothing in it is trusted", "tenant", t.Id, "version", v.Id, "error", err)
 	}
@@ -86,6 +90,13 @@ func (s *Service) entry(t *command.Tenant, version string) *loaded {
 		known[version], s.cache[t.Id] = &loaded{lock: semaphore.NewWeighted(1)}, known
 	}
 	return known[version]
+}
+
+// DropTenant forgets the decrypted trust store of a locked tenant.
+func (s *Service) DropTenant(tenant string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.cache, tenant)
 }
 
 func blobHeader(tenant string, v *command.TrustVersion) blob.Header {

@@ -56,6 +56,9 @@ func (r *Rotator) rotationCutoff() (before time.Time, asked int64, err error) {
 
 // runRotationStep performs one rotation step, if one is due.
 func (r *Rotator) runRotationStep(ctx context.Context) error {
+	if did, err := r.protectSubjects(ctx); did || err != nil {
+		return err
+	}
 	before, asked, err := r.rotationCutoff()
 	if err != nil || asked == r.lastCheck.asked && r.Now().Before(r.lastCheck.until) {
 		return err
@@ -215,15 +218,15 @@ func (r *Rotator) rotateTenantKeys(ctx context.Context, before time.Time) (did b
 			if err != nil {
 				return false, err
 			}
-			earlier, err := one.OldKeyPrefixes()
+			rotating, _, err := one.KeyProgress()
 			if err != nil {
 				return false, err
 			}
-			if len(earlier) > 0 {
+			if rotating {
 				if r.Now().Sub(since) >= r.Pause {
 					renewed = append(renewed, one)
 				}
-				if r.Now().Sub(since) >= r.Drain {
+				if r.Now().Sub(since) >= r.Drain && !one.Locked() { // a locked tenant's rows cannot be resealed
 					drained = append(drained, t)
 				}
 				return false, nil

@@ -42,6 +42,9 @@ func (v *requestContext) showCluster() error {
 	} else if len(p.Advice) > 0 {
 		p.Advice = []string{"the cluster needs attention from its administrators."}
 	}
+	if o.Quorum {
+		p.TenantKeys = v.tenantKeyViews()
+	}
 	return v.render("System health", p)
 }
 

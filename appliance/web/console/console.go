@@ -29,6 +29,7 @@ import (
 	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
+	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
@@ -53,6 +54,8 @@ type Config struct {
 	Now      func() time.Time
 	// Anomalies holds the current anomaly alarms.
 	Anomalies *anomaly.Monitor
+	// TenantKeys knows the tenants that have a key in the HSM.
+	TenantKeys *tenantkey.Keeper
 	// Export responds with an audit log bundle, and Alone runs an expensive operation. Both apply concurrency
 	// limits that the console shares with the API.
 	Export func(context.Context, http.ResponseWriter, access.Caller, string, auditlog.Range, *proposal.Idempotency) error

@@ -29,6 +29,7 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -231,6 +232,9 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	if !route.HasTrait(access.Sealed|access.Local) && !g.Sources.WaitForKeyRing(r.Context()) {
 		return problem.New(problem.Unavailable, "this node does not have the cluster's current key-ring yet")
 	}
+	if err := g.checkUnlocked(route.Route, *c); err != nil {
+		return err
+	}
 	if route.HasTrait(access.Bulk) && g.Sources.Disk.Full() {
 		return problem.New(problem.DiskFull, "there is not enough disk space for new evidence")
 	}
@@ -362,7 +366,7 @@ func (g *gate) writeError(w http.ResponseWriter, r *http.Request, c access.Calle
 // logServerError logs err unless it is the client's fault.
 func (g *gate) logServerError(c access.Caller, route string, err error) {
 	var p *problem.Problem
-	if errors.As(err, &p) && p.Kind.Status() < 500 {
+	if errors.As(err, &p) && p.Kind.Status() < 500 || errors.Is(err, keys.ErrLocked) { // a lock has an alarm
 		return
 	}
 	g.Log.Error("a request failed", "request", c.Request, "route", route, "error", err)

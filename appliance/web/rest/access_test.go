@@ -242,6 +242,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			continue
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // they need another tenant: TestTenantLife
 			continue
+		case "setTenantKey", "removeTenantKey": // they need an HSM: TestTenantKey
+			continue
 		case "judgeHit": // it needs a hit: TestListedPerson
 			continue
 		case "controlRescreening": // it needs data of an earlier release: TestRescreeningAfterUpgrade

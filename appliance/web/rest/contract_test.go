@@ -154,6 +154,7 @@ func TestExamples(t *testing.T) {
 	send(admin, "setQuota", map[string]string{"tenant": tenant}).Want(t, 200)
 	send(admin, "requestTenantAction", map[string]string{"tenant": tenant}).Refused(t, "tenant-in-use") // it is not suspended
 	send(admin, "approveTenantAction", map[string]string{"tenant": tenant}).Refused(t, "not-found")
+	send(admin, "setTenantKey", map[string]string{"tenant": tenant}).Refused(t, "cluster-state") // the node has no HSM
 	send(admin, "setBranch", map[string]string{"client": made.Text(t, "client.id")}).Want(t, 200)
 	send(admin, "setTariff", nil).Want(t, 200)
 	w := appliancetest.Witness(t)

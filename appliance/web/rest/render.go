@@ -71,6 +71,8 @@ func ToProblem(err error) *problem.Problem {
 	var p *problem.Problem
 	var tooLarge *http.MaxBytesError
 	switch {
+	case errors.Is(err, keys.ErrLocked): // also as the cause of another problem
+		return problem.New(problem.TenantLocked, "the organisation's key in the HSM was withdrawn or is out of reach")
 	case errors.As(err, &p):
 		return p
 	case errors.As(err, &tooLarge):

@@ -470,6 +470,9 @@ type ServerInterface interface {
 	// ImportTenant Import a tenant that another cluster has exported
 	// (PUT /v1/tenant-imports/{tenant})
 	ImportTenant(w http.ResponseWriter, r *http.Request, tenant TenantID, params ImportTenantParams)
+	// ListTenantKeys The tenants that have a key in the HSM, and their state on each node
+	// (GET /v1/tenant-keys)
+	ListTenantKeys(w http.ResponseWriter, r *http.Request)
 	// ListTenants All tenants
 	// (GET /v1/tenants)
 	ListTenants(w http.ResponseWriter, r *http.Request)
@@ -494,6 +497,12 @@ type ServerInterface interface {
 	// ConfirmTenantExport Confirm that an export is stored whole, which ends its approval
 	// (PUT /v1/tenants/{tenant}/exports/{export}/receipt)
 	ConfirmTenantExport(w http.ResponseWriter, r *http.Request, tenant TenantID, export ExportID)
+	// RemoveTenantKey Stop using a tenant's key in the HSM
+	// (DELETE /v1/tenants/{tenant}/key)
+	RemoveTenantKey(w http.ResponseWriter, r *http.Request, tenant TenantID)
+	// SetTenantKey Protect a tenant with a key of its own in the HSM, or move it to another
+	// (PUT /v1/tenants/{tenant}/key)
+	SetTenantKey(w http.ResponseWriter, r *http.Request, tenant TenantID)
 	// SetQuota Limit what a tenant may use, or reserve workers for it
 	// (PUT /v1/tenants/{tenant}/quota)
 	SetQuota(w http.ResponseWriter, r *http.Request, tenant TenantID)
@@ -6200,6 +6209,20 @@ func (siw *ServerInterfaceWrapper) ImportTenant(w http.ResponseWriter, r *http.R
 	handler.ServeHTTP(w, r)
 }
 
+// ListTenantKeys operation middleware
+func (siw *ServerInterfaceWrapper) ListTenantKeys(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ListTenantKeys(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // ListTenants operation middleware
 func (siw *ServerInterfaceWrapper) ListTenants(w http.ResponseWriter, r *http.Request) {
 
@@ -6489,6 +6512,58 @@ func (siw *ServerInterfaceWrapper) ConfirmTenantExport(w http.ResponseWriter, r 
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ConfirmTenantExport(w, r, tenant, export)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// RemoveTenantKey operation middleware
+func (siw *ServerInterfaceWrapper) RemoveTenantKey(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "tenant" -------------
+	var tenant TenantID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "tenant", r.PathValue("tenant"), &tenant, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "tenant", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.RemoveTenantKey(w, r, tenant)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// SetTenantKey operation middleware
+func (siw *ServerInterfaceWrapper) SetTenantKey(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "tenant" -------------
+	var tenant TenantID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "tenant", r.PathValue("tenant"), &tenant, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "tenant", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetTenantKey(w, r, tenant)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -7674,6 +7749,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenant-imports", wrapper.ListTenantImports)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/tenant-imports/{tenant}", wrapper.AbandonTenantImport)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenant-imports/{tenant}", wrapper.ImportTenant)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenant-keys", wrapper.ListTenantKeys)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants", wrapper.ListTenants)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants", wrapper.CreateTenant)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants/{tenant}/approval", wrapper.ApproveTenantAction)
@@ -7682,6 +7758,8 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants/{tenant}/exports", wrapper.ListTenantExports)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/tenants/{tenant}/exports/{export}", wrapper.DownloadTenantExport)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/exports/{export}/receipt", wrapper.ConfirmTenantExport)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/tenants/{tenant}/key", wrapper.RemoveTenantKey)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/key", wrapper.SetTenantKey)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/tenants/{tenant}/quota", wrapper.SetQuota)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/tenants/{tenant}/requests", wrapper.RequestTenantAction)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/tenants/{tenant}/suspension", wrapper.ResumeTenant)

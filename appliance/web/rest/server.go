@@ -27,6 +27,7 @@ import (
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/appliance/ops/tenantexport"
 	"gatehouse/appliance/ops/tenantimport"
+	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/engine"
@@ -71,6 +72,9 @@ type Config struct {
 	Tier     *tier.Service
 	Members  *membership.Service
 	Keys     *keyrotation.Rotator
+
+	TenantKeys *tenantkey.Keeper
+
 	Engine   *engine.Engine
 	Sources  health.Sources
 	Metrics  *health.Metrics

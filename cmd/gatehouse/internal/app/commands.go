@@ -44,6 +44,7 @@ func (a *app) groups() []group {
 		{"Administration of a node", slices.Concat([]cli.Command{admin.SetupCommand(), admin.StatusCommand()}, admin.TenantExportCommands(),
 			admin.TenantCommands(), admin.TenantImportCommands(),
 			[]cli.Command{kyc.TenantCertificateCommand()},
+			admin.TenantKeyCommands(),
 			admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands())},
 		{"Monitoring and support", []cli.Command{diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(), diagnostics.SupportCommand()}},
 		{"Benchmarks on this machine", diagnostics.BenchCommands()},

@@ -1,0 +1,34 @@
+package console_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testwait"
+)
+
+func TestLockedTenantIsShown(t *testing.T) {
+	token := hsmtest.New(t)
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.HSM, c.TenantKeyEvery = token.Config, 240*time.Millisecond }))
+	bank := n.Tenant(t)
+	olga, rita := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin), employ(t, n, bank, "Rita Meyer", access.Reviewer)
+	n.Home.Admin.Do(t, "PUT", "/v1/tenants/"+bank.ID+"/key", appliancetest.JSON(`{"hsm_key":"<bank>","create":true}`)).Want(t, 200)
+	rita.get(t, "/console/queue").want(t, 200)
+	page := olga.get(t, "/console/cluster").want(t, 200).page
+	if !strings.Contains(page, "&lt;bank&gt;") || !strings.Contains(page, "Unlocked") {
+		t.Errorf("the key is not in\n%s", page)
+	}
+	token.Inject(hsmtest.Forbidden)
+	testwait.Until(t, func() bool {
+		page = olga.get(t, "/console/cluster").want(t, 200).page
+		return strings.Contains(page, ": locked (")
+	}, func() string { return page })
+	if page := rita.get(t, "/console/queue").want(t, 503).page; !strings.Contains(page, "data is locked") || strings.Contains(page, "Rita") {
+		t.Errorf("a reviewer reads\n%s", page)
+	}
+}

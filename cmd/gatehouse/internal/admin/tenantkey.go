@@ -1,0 +1,107 @@
+package admin
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"strings"
+
+	"gatehouse/appliance/api"
+	"gatehouse/appliance/client"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+// TenantKeyCommands returns the commands that manage the tenants' own keys in the HSM.
+func TenantKeyCommands() []cli.Command {
+	return []cli.Command{{
+		Name: "tenant protect", Args: "TENANT --hsm-key LABEL", Online: true, Summary: "protect a tenant with a key of its own in the HSM",
+		Manual: `
+Makes the tenant's data depend on an AES key in the HSM. Withdrawing that key locks
+this tenant only, and losing it loses the tenant's data, also in every backup. Every
+node must be up and able to use the key. For a tenant that is protected already, it
+moves the protection to this key, which needs the current one too. The tenant is served
+throughout; 'gatehouse tenant keys' shows when its stored data is protected.
+
+Example:
+  gatehouse tenant protect ten_06c2t0e6o1qk5f3b2a1s9d8f7g --hsm-key second-bank --create`,
+		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			label := fs.String("hsm-key", "", "use the key with this `LABEL`")
+			create := fs.Bool("create", false, "let the HSM generate the key, unless it has it")
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if err := cli.CheckArgs(args, "TENANT"); err != nil {
+					return err
+				}
+				if *label == "" {
+					return fmt.Errorf("%w: --hsm-key is required", cli.ErrUsage)
+				}
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) {
+					return n.SetTenantKey(ctx, args[0], api.TenantKeyRequest{HsmKey: *label, Create: create})
+				}, func(k *api.TenantKeys) string {
+					return describeTenantKeys(k) + "Back up the key in the HSM now. Without it, no backup restores this tenant's data.\n"
+				})
+			}
+		},
+	}, {
+		Name: "tenant unprotect", Args: "TENANT", Online: true, Summary: "stop using a tenant's key in the HSM",
+		Manual: `
+Makes the cluster's own keys sufficient for the tenant's data again. It needs the
+tenant's key in the HSM, so it cannot unlock a tenant whose key was withdrawn. The key
+stays in the HSM.
+
+Example:
+  gatehouse tenant unprotect ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,
+		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if err := cli.CheckArgs(args, "TENANT"); err != nil {
+					return err
+				}
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) { return n.RemoveTenantKey(ctx, args[0]) },
+					func(*api.TenantKeys) string { return "The tenant " + args[0] + " needs no key in the HSM.\n" })
+			}
+		},
+	}, {
+		Name: "tenant keys", Online: true, Summary: "show which tenants have a key in the HSM, and where they are locked",
+		Manual: `
+Lists each protected tenant with its key, how much of its stored data needs that key,
+and its state on each node: unlocked, unchecked (served, but the HSM does not answer),
+locked, or unknown (the node is down or sealed).
+
+Example:
+  gatehouse tenant keys`,
+		Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				if err := cli.CheckArgs(args); err != nil {
+					return err
+				}
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantKeys, error) { return n.TenantKeys(ctx) }, describeTenantKeys)
+			}
+		},
+	}}
+}
+
+func describeTenantKeys(k *api.TenantKeys) string {
+	if len(k.Tenants) == 0 {
+		return "No tenant has a key in the HSM. See 'gatehouse tenant protect --help'.\n"
+	}
+	var w strings.Builder
+	for _, t := range k.Tenants {
+		fmt.Fprintf(&w, "Tenant %s: %s\n", t.Tenant, t.Organisation)
+		cli.WriteField(&w, "HSM key", t.HsmKey+", since "+cli.FormatTime(t.EnabledAt))
+		switch {
+		case t.Complete:
+			cli.WriteField(&w, "protection", "complete")
+		case t.SubjectsProtectedAt != nil:
+			cli.WriteField(&w, "protection", "all customers' data; users, settings and secrets follow within about a day")
+		default:
+			cli.WriteField(&w, "protection", "new data; the keys of the stored data are being replaced")
+		}
+		for _, n := range t.Nodes {
+			text := n.Name + ": " + n.State
+			if n.Problem != nil {
+				text += " (" + *n.Problem + ")"
+			}
+			cli.WriteField(&w, "node", text)
+		}
+	}
+	return w.String()
+}
