@@ -160,7 +160,7 @@ func wantProblem(t testing.TB, err error, kind problem.Kind, says string) {
 func TestEachTokenDecidesItsRoles(t *testing.T) {
 	b := newBank(t)
 	both := b.accepts(b.token(claims{"roles": []string{"audit", "verify"}, "aud": []string{"account", "api"}}))
-	one := b.accepts(b.token(nil))
+	one := b.accepts(b.token(claims{"typ": "Bearer", "nonce": "x"}))
 	if len(both.Roles) != 2 || !slices.Equal(one.Roles, []access.Role{access.Operator}) || one.Client != both.Client || one.Tenant != kyctest.Bank {
 		t.Errorf("%+v, then %+v", both, one)
 	}
@@ -193,6 +193,7 @@ func TestInvalidClaimsAreRefused(t *testing.T) {
 		{claims{"aud": "payments"}, "another audience"}, {claims{"aud": nil}, "another audience"},
 		{claims{"iss": b.server.URL + "/"}, "issuer"}, {claims{"iss": nil}, "issuer"},
 		{claims{"typ": "Refresh"}, "not an access token"}, {claims{"at_hash": "x"}, "not an access token"}, {claims{"token_use": "id"}, "not an access token"},
+		{claims{"nonce": "x"}, "not an access token"},
 		{claims{"sub": nil}, "subject"}, {claims{"sub": "a\nb"}, "subject"}, {claims{"cnf": claims{"jkt": "x"}}, "bound to a key"},
 	} {
 		b.refuses(b.token(c.changes), problem.Unauthorized, c.says)
@@ -249,6 +250,18 @@ func TestKeysFollowTheIssuer(t *testing.T) {
 
 	b.publish(false)
 	b.Advance(10 * time.Minute)
+	b.refuses(b.token(nil), problem.Unauthorized, "not signed")
+}
+
+func TestPastOutageDoesNotKeepAWithdrawnKey(t *testing.T) {
+	b := newBank(t)
+	b.accepts(b.token(nil))
+	b.publish(true)
+	b.Advance(time.Hour)
+	b.accepts(b.token(nil))
+	next := newKey("next")
+	b.publish(false, next.Public())
+	b.Advance(time.Hour)
 	b.refuses(b.token(nil), problem.Unauthorized, "not signed")
 }
 

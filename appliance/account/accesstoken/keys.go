@@ -47,7 +47,8 @@ type keyCache struct {
 	keys     []jose.JSONWebKey
 	fetched  time.Time     // when keys was current
 	tried    time.Time     // when the last fetch began
-	failed   bool          // the last fetch has failed
+	checked  time.Time     // when the last fetch that has ended began
+	failed   bool          // that fetch has failed
 	fetching chan struct{} // closed when the running fetch ends; nil if there is none
 }
 
@@ -118,7 +119,7 @@ func (k *keyCache) current(now time.Time, maxAge time.Duration) (keys []jose.JSO
 		go k.refresh(now)
 	}
 	// Keys that nobody has needed for a while may have been withdrawn long ago, so the issuer is asked first.
-	if age < 2*refreshAfter || k.failed && age < keysLast {
+	if now.Sub(k.checked).Abs() < 2*refreshAfter && age < keysLast {
 		keys = k.keys
 	}
 	return keys, k.failed, k.fetching
@@ -136,7 +137,7 @@ func (k *keyCache) refresh(now time.Time) {
 		k.keys, k.fetched = keys, now
 	}
 	close(k.fetching)
-	k.fetching = nil
+	k.fetching, k.checked = nil, now
 }
 
 // isSignedBy reports whether one of the keys has signed the token.

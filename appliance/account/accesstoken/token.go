@@ -90,10 +90,12 @@ func (t *token) validate(now time.Time, conn *tls.ConnectionState) error {
 // header, but most providers do not follow it, and mark the kinds by claims of their own.
 func (t *token) isAccessToken() bool {
 	header, _ := t.header().ExtraHeaders[jose.HeaderType].(string)
-	return slices.Contains([]string{"", "jwt", "at+jwt"}, strings.TrimPrefix(strings.ToLower(header), "application/")) &&
-		slices.Contains([]string{"", "bearer"}, strings.ToLower(t.text("typ"))) && // Keycloak
-		slices.Contains([]string{"", "access"}, t.text("token_use")) &&
-		t.all["at_hash"] == nil && t.all["c_hash"] == nil // only ID tokens have these
+	header = strings.TrimPrefix(strings.ToLower(header), "application/")
+	typ, use := strings.ToLower(t.text("typ")), t.text("token_use") // typ is Keycloak's
+	marked := header == "at+jwt" || typ == "bearer" || use == "access"
+	return slices.Contains([]string{"", "jwt", "at+jwt"}, header) && (typ == "" || typ == "bearer") && (use == "" || use == "access") &&
+		t.all["at_hash"] == nil && t.all["c_hash"] == nil && // only ID tokens have these
+		(t.all["nonce"] == nil || marked) // an ID token from the code flow may have no other mark
 }
 
 // isHeldBy reports whether the token is bound to nothing, or to the connection's client certificate (RFC 8705).
