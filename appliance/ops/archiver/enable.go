@@ -42,7 +42,11 @@ func (a *Archiver) Enable(ctx context.Context, c access.Caller, t Targets, secre
 			return nil, problem.New(problem.ClusterState, "there is no first backup yet").WithAdvice("enable this backup without --second")
 		}
 	}
-	if err := checkDisjoint(t, both[1-slot], filepath.Dir(a.Dir)); err != nil {
+	tiers, err := a.tierAddresses()
+	if err != nil {
+		return nil, err
+	}
+	if err := checkDisjoint(t, both[1-slot], append(tiers, filepath.Dir(a.Dir))...); err != nil {
 		return nil, err
 	}
 	if err := a.checkPicturesFetched(ctx, slot, both[slot], t); err != nil {
@@ -225,10 +229,13 @@ func (a *Archiver) requestAndWait(ctx context.Context, newCopy bool) {
 }
 
 // checkDisjoint checks that no folder contains another: the keys must be stored apart from the data, and a
-// backup must not be lost together with the other backup or the node's directory.
-func checkDisjoint(t Targets, other *command.Backup, own string) error {
+// backup must not be lost together with the other backup, the storage tier or the node's directory.
+func checkDisjoint(t Targets, other *command.Backup, own ...string) error {
 	type folder struct{ field, path string }
-	folders := []folder{{"target", t.Data.Address}, {"keys_target", t.Keys.Address}, {"", own}}
+	folders := []folder{{"target", t.Data.Address}, {"keys_target", t.Keys.Address}}
+	for _, path := range own {
+		folders = append(folders, folder{"", path})
+	}
 	if other.GetEnabledNs() != 0 {
 		folders = append(folders, folder{"", other.Target}, folder{"", other.Keys})
 	}
@@ -245,6 +252,7 @@ func checkDisjoint(t Targets, other *command.Backup, own string) error {
 			folders[i].path = real
 		}
 	}
+	const rule = "data, keys, the other backup, the storage tier and the node's own directory must be separate"
 	inside := func(inner, outer string) bool {
 		rel, err := filepath.Rel(outer, inner)
 		return err == nil && rel != ".." && !strings.HasPrefix(rel, "../")
@@ -252,12 +260,10 @@ func checkDisjoint(t Targets, other *command.Backup, own string) error {
 	for i, f := range folders[:2] {
 		for j, g := range folders {
 			if i != j && f.path == g.path {
-				return problem.New(problem.BadValue, "%s is used twice: data, keys, the other backup and the node's own directory must be separate",
-					f.path).WithField(f.field)
+				return problem.New(problem.BadValue, "%s is used twice: "+rule, f.path).WithField(f.field)
 			}
 			if i != j && inside(f.path, g.path) {
-				return problem.New(problem.BadValue, "%s is inside %s: data, keys, the other backup and the node's own directory must be separate",
-					f.path, g.path).WithField(f.field)
+				return problem.New(problem.BadValue, "%s is inside %s: "+rule, f.path, g.path).WithField(f.field)
 			}
 		}
 	}

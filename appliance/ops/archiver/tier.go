@@ -72,6 +72,20 @@ func (a *Archiver) ProbeLocation(ctx context.Context, l backup.Location) (unaske
 	return a.probeFromAllNodes(ctx, Targets{l, l}, target, target)
 }
 
+// tierAddresses returns the targets of the storage tier that the cluster has not given up.
+func (a *Archiver) tierAddresses() (all []string, err error) {
+	err = a.State.View(func(v *state.View) error {
+		t, err := v.Tier()
+		for _, row := range t.GetTargets() {
+			if !row.Detached {
+				all = append(all, row.Address)
+			}
+		}
+		return err
+	})
+	return all, err
+}
+
 // putTieredPicture writes a picture that is not on this node, and reports whether the archive now has it.
 func (w *writer) putTieredPicture(ctx context.Context, o *writableArchive, name string) (done bool, err error) {
 	if has, err := o.HasPicture(ctx, name); has || err != nil || w.Tier == nil {

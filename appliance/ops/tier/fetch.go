@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	"gatehouse/appliance/ops/archiver"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
@@ -20,7 +21,7 @@ const hungPause = 30 * time.Second
 
 // Fetch returns the verified, still encrypted bytes of a picture in the tier, or nil for any other blob. It asks the
 // tier and then the backups, and stores nothing. It returns blob.ErrNotFound only if all of them answered and none has an
-// intact copy, and otherwise replica.ErrTier.
+// intact copy, and otherwise replica.ErrTier. A forgotten target need not answer.
 func (s *Service) Fetch(ctx context.Context, name string) ([]byte, error) {
 	var mark *command.TieredBlob
 	var t *command.Tier
@@ -56,10 +57,16 @@ func (s *Service) Fetch(ctx context.Context, name string) ([]byte, error) {
 		return data, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
-	case isBadCopy(inTier) && errors.Is(inBackup, blob.ErrNotFound):
+	case errors.Is(inBackup, blob.ErrNotFound) && (isBadCopy(inTier) || s.isForgotten(row)):
 		return nil, fmt.Errorf("%w: neither the storage tier nor a backup has an intact copy of %s", blob.ErrNotFound, name)
 	}
 	return nil, fmt.Errorf("%w (%v; backup: %v)", replica.ErrTier, inTier, inBackup) // the causes must not pass for a lost picture
+}
+
+// isForgotten reports whether an administrator has declared a target gone for good. A trial copy's targets are
+// detached too, but they still exist.
+func (s *Service) isForgotten(row *command.TierTarget) bool {
+	return row.Detached && !archiver.IsCopy(s.State)
 }
 
 // isBadCopy reports whether a target has answered a read, but without an intact copy.

@@ -198,7 +198,8 @@ func (s *Service) checkRoom(t *command.Tier) error {
 		WithAdvice("enlarge the disks of all nodes first, or move the pictures to another target with 'gatehouse tier enable'")
 }
 
-// Forget gives up deleting from a former target that is gone for good. Its pictures still move, from the backup.
+// Forget gives up deleting from a former target that is gone for good. Its pictures still move, from the backup,
+// and those that no backup has count as lost.
 func (s *Service) Forget(ctx context.Context, c access.Caller, address string) error {
 	t, err := s.current(ctx)
 	if err != nil {

@@ -122,6 +122,34 @@ func TestUnreachableIsNotLost(t *testing.T) {
 	w.wantProblem("has an intact copy of some pictures (1)")
 }
 
+func TestForgottenTargetIsNotWaitedFor(t *testing.T) {
+	w, dir, s := tieredWorld(t)
+	e, next := s.Evidence[0], t.TempDir()
+	read := func() error { _, err := w.Store.ReadEvidence(t.Context(), s, e); return err }
+	w.must(os.Remove(fileOf(w.backup, e)))
+	w.unmount(dir)
+	w.enable(next)
+	w.pass(time.Minute)
+	kyctest.WantProblem(t, read(), problem.Unavailable)
+	w.must(w.tier.Forget(t.Context(), w.admin, dir))
+	w.pass(time.Minute)
+	kyctest.WantProblem(t, read(), problem.Damaged)
+	w.wantFiles(next, 1)
+	w.wantProblem("has an intact copy of some pictures (1)")
+	if got := w.status(); len(got.Targets) != 1 {
+		t.Errorf("the former target is still there: %+v", got)
+	}
+}
+
+func TestBackupInsideTheTierIsRefused(t *testing.T) {
+	w, dir, _ := tieredWorld(t)
+	inside := filepath.Join(dir, "backup")
+	w.must(os.Mkdir(inside, 0o700))
+	if err := w.backUpTo(inside); err == nil || !strings.Contains(err.Error(), "is inside") {
+		t.Errorf("both copies in one folder: %v", err)
+	}
+}
+
 func TestHangingTierIsAbandoned(t *testing.T) {
 	w, dir, s := tieredWorld(t)
 	file := fileOf(dir, s.Evidence[0])

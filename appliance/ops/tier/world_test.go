@@ -14,11 +14,13 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/cluster/replica"
+	"gatehouse/engine/face"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -95,12 +97,16 @@ func (w *world) must(err error) {
 }
 
 func (w *world) enableBackup() {
+	w.backup = w.t.TempDir()
+	w.must(w.backUpTo(w.backup))
+}
+
+func (w *world) backUpTo(dir string) error {
 	secret, err := backup.NewSecret(rand.Reader)
 	w.must(err)
-	w.backup = w.t.TempDir()
-	to := archiver.Targets{Data: backup.Location{Address: w.backup}, Keys: backup.Location{Address: w.t.TempDir()}}
+	to := archiver.Targets{Data: backup.Location{Address: dir}, Keys: backup.Location{Address: w.t.TempDir()}}
 	_, err = w.archiver.Enable(w.t.Context(), w.admin, to, secret.Text(), false)
-	w.must(err)
+	return err
 }
 
 func (w *world) enable(dir string) {
@@ -111,18 +117,32 @@ func (w *world) enable(dir string) {
 
 // verify adds a person with a decided session and its pictures.
 func (w *world) verify(outcome string) *command.Session {
+	return w.verifyFace(outcome, []byte("picture "+rand.Text()), face.Template{})
+}
+
+// verifyFace is verify with a given selfie, and with its template unless that is empty.
+func (w *world) verifyFace(outcome string, selfie []byte, t face.Template) *command.Session {
 	session := w.Store.NewID(id.Session)
 	key := w.CreateSession(w.Store.NewID(id.Subject), session)
 	for _, slot := range state.RequiredSlots(state.KindIdentity) {
 		e, picture := &command.Evidence{Id: w.Store.NewID(id.Evidence), Slot: slot, Class: "image/jpeg"}, []byte("picture "+rand.Text())
+		if slot == state.SlotSelfie {
+			picture = selfie
+		}
 		ref, err := w.Store.Blobs.Put(w.t.Context(), key, records.BlobHeader(w.Session(session), e), bytes.NewReader(picture), 1<<20)
 		w.must(err)
 		e.Blob, e.Stored, e.Size, w.pictures[ref.Name] = ref.Name, ref.Stored, ref.Size, picture
 		w.Do(command.Type_ADD_EVIDENCE, kyctest.Bank, &command.AddEvidence{Session: session, Evidence: e})
 	}
 	w.Do(command.Type_SUBMIT, kyctest.Bank, &command.Submit{Session: session, Node: w.Store.Node})
-	w.Do(command.Type_COMPLETE, kyctest.Bank, &command.Complete{Session: session, Attempt: 1, Outcome: outcome,
-		Result: &command.Result{Session: session, Summary: []byte("sealed"), Detail: []byte("sealed")}})
+	done := &command.Complete{Session: session, Attempt: 1, Outcome: outcome,
+		Result: &command.Result{Session: session, Summary: []byte("sealed"), Detail: []byte("sealed")}}
+	if t.Vector != nil {
+		sealed, err := facesearch.SealTemplates(key, session, t, face.Template{})
+		w.must(err)
+		done.Template, done.Searched = sealed, 1<<62
+	}
+	w.Do(command.Type_COMPLETE, kyctest.Bank, done)
 	return w.Session(session)
 }
 

@@ -1,0 +1,54 @@
+package tier_test
+
+import (
+	"errors"
+	"testing"
+
+	"gatehouse/appliance/kyc/jobs"
+	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/recompute"
+	"gatehouse/cluster/replica"
+	"gatehouse/engine/enginetest"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+func TestModelMigrationReadsTheTier(t *testing.T) {
+	w, dir, engine := newWorld(t), t.TempDir(), enginetest.Shared(t)
+	set := modelset.Fixed(engine)
+	set.Other = modelset.Fixed(enginetest.SecondSpace(t, engine)).Active
+	set.Other.Ref.Name, set.Row.Other = "second", set.Other.Ref
+	selfie := enginetest.Asset(t, "samples/obama2.jpg")
+	picture, err := set.Active.Decode(t.Context(), selfie)
+	w.must(err)
+	found, err := set.Active.Faces.Detect(t.Context(), picture)
+	w.must(err)
+	template, err := set.Active.Faces.Embed(t.Context(), picture, &found[0])
+	w.must(err)
+
+	w.enableBackup()
+	w.enable(dir)
+	s := w.verifyFace(state.Approved, selfie, template)
+	w.pass(31 * day)
+	w.wantOnNode(s, false)
+	w.Do(command.Type_IMPORT_PACK, "", &command.ImportPack{Pack: set.Other.Ref, Active: set.Active.Ref})
+	service := recompute.New(recompute.Config{Store: w.Store, Models: set, Jobs: func() jobs.Stats { return jobs.Stats{} }})
+	migrate := func() (p *state.TemplateProgress, failure error) {
+		for moved := true; moved; {
+			moved, failure = service.Step(t.Context())
+		}
+		w.must(w.Store.State.View(func(v *state.View) (err error) { p, _, err = v.TemplateProgress(); return err }))
+		return p, failure
+	}
+
+	w.unmount(w.backup)
+	mount := w.unmount(dir)
+	if p, err := migrate(); !errors.Is(err, replica.ErrTier) || p.Waiting != 1 || p.WithoutPicture != 0 {
+		t.Fatalf("without the tier and the backup: %+v, %v", p, err)
+	}
+	mount()
+	if p, err := migrate(); err != nil || *p != (state.TemplateProgress{Faces: 1, Done: 1}) {
+		t.Fatalf("with the tier: %+v, %v", p, err)
+	}
+	w.wantOnNode(s, false)
+}
