@@ -125,7 +125,8 @@ func TestTenantLife(t *testing.T) {
 func checkLinkIsSuspended(t *testing.T, n *appliancetest.Node, session *appliancetest.Response) {
 	t.Helper()
 	app := &appliancetest.Device{HTTP: n.Dial(t, nil), Origin: "https://" + n.Appliance().CaptureAddress()}
-	a := app.Do(t, "POST", session.Text(t, "capture_link.url"), appliancetest.JSON(`{"device_secret":"0123456789abcdef0123456789"}`), "Accept: application/json")
+	a := app.Do(t, "POST", session.Text(t, "capture_link.url"), appliancetest.JSON(`{"device_secret":"0123456789abcdef0123456789"}`),
+		"Accept: application/json")
 	if a.Status != 403 || !strings.Contains(string(a.Body), "tenant_suspended") {
 		t.Errorf("the capture link: %d %s", a.Status, a.Body)
 	}

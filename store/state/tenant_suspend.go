@@ -17,7 +17,7 @@ const sinceTenantLife = 5
 func (v *View) SupportsTenantLife() bool { return v.Version() >= sinceTenantLife }
 
 // isNewWork reports whether a command brings a new person, picture or list into a tenant. Everything else goes on in a
-// suspended tenant, so that running jobs finish and the duties towards its customers can be met.
+// suspended tenant, so that running jobs finish and the obligations towards its customers can be met.
 func isNewWork(t command.Type) bool {
 	switch t {
 	case command.Type_CREATE_SESSION, command.Type_ADD_EVIDENCE, command.Type_SUBMIT, command.Type_ADVANCE_CHALLENGE, command.Type_ATTEND,

@@ -93,7 +93,7 @@ func Decrypt(export, identityFile io.Reader) (io.Reader, error) {
 	if err != nil { // its text may quote a part of the key
 		return nil, errors.New("the identity file holds no valid secret key: give the file that gatehouse tenant keygen or age-keygen wrote")
 	}
-	source := &errorKeeper{r: export}
+	source := &errorRecorder{r: export}
 	in := bufio.NewReader(source)
 	if intro, _ := in.Peek(len(ageIntro)); source.err == nil && (len(intro) == 0 || !strings.HasPrefix(ageIntro, string(intro))) {
 		return nil, fmt.Errorf("%w: it is not encrypted with age", ErrNotExport)
@@ -109,13 +109,13 @@ func Decrypt(export, identityFile io.Reader) (io.Reader, error) {
 	return &decrypter{plain, source}, nil
 }
 
-// errorKeeper remembers a read error, so that a failing disk or network is not reported as a bad file.
-type errorKeeper struct {
+// errorRecorder remembers a read error, so that a failing disk or network is not reported as a bad file.
+type errorRecorder struct {
 	r   io.Reader
 	err error
 }
 
-func (k *errorKeeper) Read(p []byte) (int, error) {
+func (k *errorRecorder) Read(p []byte) (int, error) {
 	n, err := k.r.Read(p)
 	if err != nil && err != io.EOF {
 		k.err = err
@@ -124,7 +124,7 @@ func (k *errorKeeper) Read(p []byte) (int, error) {
 }
 
 // or returns the read error if there was one, and otherwise err.
-func (k *errorKeeper) or(err error) error {
+func (k *errorRecorder) or(err error) error {
 	switch {
 	case k.err == nil:
 		return err
@@ -137,7 +137,7 @@ func (k *errorKeeper) or(err error) error {
 // decrypter translates the errors of age, which cannot tell a cut from damage.
 type decrypter struct {
 	plain  io.Reader
-	source *errorKeeper
+	source *errorRecorder
 }
 
 func (d *decrypter) Read(p []byte) (int, error) {

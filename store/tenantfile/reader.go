@@ -32,7 +32,7 @@ type Reader struct {
 	Summary  Summary
 	SignedBy []string // those of Manifest.Keys that have signed the trailer
 
-	source   *errorKeeper
+	source   *errorRecorder
 	tar      *tar.Reader
 	progress *progress
 	tally    tally
@@ -46,7 +46,7 @@ type Reader struct {
 // NewReader reads the manifest and the tenant's keys from the stream that Decrypt returns. Errors of
 // NewReader and Next: ErrNotExport, ErrVersion, ErrIncomplete, ErrDamaged, or that of plain.
 func NewReader(plain io.Reader) (*Reader, error) {
-	source := &errorKeeper{r: plain}
+	source := &errorRecorder{r: plain}
 	r := &Reader{source: source, tar: tar.NewReader(source), tally: newTally(), Secrets: &keys.TenantSecrets{}}
 	h, err := r.nextHeader()
 	if errors.Is(err, ErrDamaged) || err == nil && h.Name != manifestName {

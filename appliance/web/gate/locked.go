@@ -8,7 +8,7 @@ import (
 	"gatehouse/store/state"
 )
 
-// operationsWhileLocked returns what a locked tenant can still do: find and erase people, meet its duties of
+// operationsWhileLocked returns what a locked tenant can still do: find and erase people, meet its obligations of
 // retention, read its audit log and withdraw access. None of it decrypts personal data.
 func operationsWhileLocked() []string {
 	return []string{
