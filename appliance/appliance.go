@@ -73,7 +73,7 @@ type Config struct {
 	// moved to. By default it is created next to the data directory, so that a copy of the directory does not
 	// include it, and later starts use the previous path.
 	SealFile string
-	// HSM names the token for HSM slots and tenants' keys. The node sets its Ledger and Counter.
+	// HSM names the token for HSM slots and tenants' keys. The node sets its LoginFile and Counter.
 	HSM hsm.Config
 	// Engine.Pack is the pack of --models, unless it is the first of Builtin.
 	Engine engine.Config
@@ -142,7 +142,7 @@ type Node struct {
 	lock        io.Closer
 	seal        *keys.Store
 	hsm         *hsm.Client // nil if the node has no HSM
-	hsmSlots    *hsmseal.Keeper
+	hsmSlots    *hsmseal.Manager
 	state       *state.State
 	blobs       *blob.Store
 	raft        *cluster.Node
@@ -152,7 +152,7 @@ type Node struct {
 	members     *membership.Service
 	distributor *keyrotation.Distributor
 	keyRotator  *keyrotation.Rotator
-	tenantKeys  *tenantkey.Keeper
+	tenantKeys  *tenantkey.Manager
 	replica     *replica.Replica
 	wakeups     *wakeups
 	alarms      *health.AlarmLog

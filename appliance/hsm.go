@@ -22,7 +22,7 @@ func (n *Node) loginCounter() hsmseal.Counter {
 // openHSM creates the node's client, if it has an HSM. It needs Raft, which counts the logins.
 func (n *Node) openHSM() (err error) {
 	if c := n.HSM; c.IsSet() {
-		c.Ledger, c.Counter = filepath.Join(n.Data, datadir.HSMLedger), n.loginCounter()
+		c.LoginFile, c.Counter = filepath.Join(n.Data, datadir.HSMLoginFile), n.loginCounter()
 		n.hsm, err = hsm.New(c)
 	}
 	return err

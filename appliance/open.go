@@ -236,7 +236,7 @@ func (n *Node) openServices() error {
 	if err := disk.MkdirAll(folder); err != nil {
 		return err
 	}
-	n.tenantKeys = n.newTenantKeeper()
+	n.tenantKeys = n.newTenantKeys()
 	n.faces = facesearch.New(facesearch.Config{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
 		Spaces: facesearch.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
 		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock})

@@ -6,7 +6,7 @@ import (
 	"gatehouse/cluster/watch"
 )
 
-func (n *Node) newTenantKeeper() *tenantkey.Keeper {
+func (n *Node) newTenantKeys() *tenantkey.Manager {
 	return tenantkey.New(tenantkey.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, HSM: n.hsm,
 		Peers: &peerClient{n, peer.RPC}, Name: n.directory.Name, Locked: n.dropPlaintext, Every: n.TenantKeyEvery, Log: n.Log,
 		Unlocked: func(string) {

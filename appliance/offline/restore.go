@@ -226,7 +226,7 @@ func requireEmptyDir(dir, why string) error {
 		return err
 	}
 	for _, f := range files {
-		if f.Name() != datadir.LostFound && f.Name() != datadir.HSMLedger {
+		if f.Name() != datadir.LostFound && f.Name() != datadir.HSMLoginFile {
 			return fmt.Errorf("%w: %s is not empty (it contains %s): %s", datadir.ErrData, dir, f.Name(), why)
 		}
 	}
@@ -241,7 +241,7 @@ func (r *RestoreOptions) removePartialRestore() error {
 	}
 	errs := []error{ignoreError(os.Remove(r.SealFile), fs.ErrNotExist)}
 	for _, f := range files {
-		if name := f.Name(); name != datadir.LostFound && name != datadir.RestoreMarker && name != datadir.HSMLedger {
+		if name := f.Name(); name != datadir.LostFound && name != datadir.RestoreMarker && name != datadir.HSMLoginFile {
 			errs = append(errs, os.RemoveAll(filepath.Join(r.Data, name)))
 		}
 	}

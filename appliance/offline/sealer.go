@@ -35,7 +35,7 @@ func NewSealer(dir, sealFile string, o HSMOptions) (s *Sealer, err error) {
 		s.file, err = datadir.KeyFilePath(sealFile, dir)
 		return s, err
 	}
-	o.Ledger, o.Counter = filepath.Join(dir, datadir.HSMLedger), nil
+	o.LoginFile, o.Counter = filepath.Join(dir, datadir.HSMLoginFile), nil
 	s.client, err = hsm.New(o.Config)
 	return s, err
 }

@@ -34,9 +34,9 @@ const JoinMarker = "joining"
 // RestoreMarker is a file that exists while a backup is being restored.
 const RestoreMarker = "restoring"
 
-// HSMLedger is the file that remembers failed HSM logins. It outlives a failed restore or join, so that repeating
+// HSMLoginFile is the file that remembers failed HSM logins. It outlives a failed restore or join, so that repeating
 // one cannot lock the token.
-const HSMLedger = "hsm-logins.json"
+const HSMLoginFile = "hsm-logins.json"
 
 // LostFound is the root-owned directory that exists if the data directory is a volume of its own.
 const LostFound = "lost+found"

@@ -37,7 +37,7 @@ func TestNodesThatRestartTogetherTryAWrongPINTwice(t *testing.T) {
 		for i := range 3 {
 			nodes.Go(func() {
 				config, node := token.Config, fmt.Sprint("nod_", i)
-				config.Ledger, config.Counter = filepath.Join(dir, node), counter(c, node)
+				config.LoginFile, config.Counter = filepath.Join(dir, node), counter(c, node)
 				client, err := hsm.New(config)
 				if err == nil {
 					defer client.Close()

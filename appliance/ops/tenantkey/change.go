@@ -20,42 +20,42 @@ import (
 
 // Set protects a tenant with the HSM key that has the given label, or moves its protection to that key. With create,
 // the HSM generates the key unless it has it. Nothing changes unless every member can use the key.
-func (k *Keeper) Set(ctx context.Context, c access.Caller, tenant, label string, create bool) error {
+func (m *Manager) Set(ctx context.Context, c access.Caller, tenant, label string, create bool) error {
 	if !state.IsHSMLabel(label) {
 		return problem.New(problem.BadValue, "the key's label must have 1 to %d printable ASCII characters", state.MaxHSMLabel).WithField("hsm_key")
 	}
-	row, err := k.readForChange(ctx, tenant)
+	row, err := m.readForChange(ctx, tenant)
 	if err != nil || row.HsmKey.GetLabel() == label {
 		return err
 	}
-	if err := k.checkLabel(label); err != nil {
+	if err := m.checkLabel(label); err != nil {
 		return err
 	}
-	p, secret, err := k.prepare(ctx, row)
+	p, secret, err := m.prepare(ctx, row)
 	if err != nil {
 		return err
 	}
 	defer clear(secret)
 	if create {
-		if err := k.HSM.GenerateKey(ctx, label); err != nil {
+		if err := m.HSM.GenerateKey(ctx, label); err != nil {
 			return hsmProblem(err)
 		}
 	}
 	p.HsmKey = &command.HSMKey{Label: label}
-	if p.HsmKey.Secret, err = k.HSM.Encrypt(ctx, label, secret, secretAAD(tenant)); errors.Is(err, hsm.ErrKeyGone) {
+	if p.HsmKey.Secret, err = m.HSM.Encrypt(ctx, label, secret, secretAAD(tenant)); errors.Is(err, hsm.ErrKeyGone) {
 		return problem.New(problem.BadValue, "the HSM has no usable AES key with the label %q", label).WithField("hsm_key").WithCause(err).
 			WithAdvice("check the label, or let the HSM generate the key with --create")
 	} else if err != nil {
 		return hsmProblem(err)
 	}
-	if err := k.probeAll(ctx, probe{Tenant: tenant, Key: p.Key, Label: label, Secret: p.HsmKey.Secret}); err != nil {
+	if err := m.probeAll(ctx, probe{Tenant: tenant, Key: p.Key, Label: label, Secret: p.HsmKey.Secret}); err != nil {
 		return err
 	}
 	change := "moved"
 	if row.HsmKey == nil {
 		change = "enabled"
 	}
-	return k.commit(ctx, c, tenant, p, map[string]string{"change": change, "label_sha256": labelSum(label)})
+	return m.commit(ctx, c, tenant, p, map[string]string{"change": change, "label_sha256": labelSum(label)})
 }
 
 // labelSum stands for a label in the audit log, whose facts are no free text.
@@ -65,28 +65,28 @@ func labelSum(label string) string {
 }
 
 // Remove turns a tenant's protection off. It needs the current key, so that it cannot undo a withdrawal.
-func (k *Keeper) Remove(ctx context.Context, c access.Caller, tenant string) error {
-	row, err := k.readForChange(ctx, tenant)
+func (m *Manager) Remove(ctx context.Context, c access.Caller, tenant string) error {
+	row, err := m.readForChange(ctx, tenant)
 	if err != nil || row.HsmKey == nil {
 		return err
 	}
-	secret, err := k.currentSecret(ctx, row)
+	secret, err := m.currentSecret(ctx, row)
 	if err != nil {
 		return err
 	}
 	defer clear(secret)
 	p := &command.SetTenantKey{Before: row.Key}
-	if p.Key, err = k.Keys.ReleaseTenant(tenant, row.Key, secret); err != nil {
+	if p.Key, err = m.Keys.ReleaseTenant(tenant, row.Key, secret); err != nil {
 		return err
 	}
-	return k.commit(ctx, c, tenant, p, map[string]string{"change": "disabled"})
+	return m.commit(ctx, c, tenant, p, map[string]string{"change": "disabled"})
 }
 
-func (k *Keeper) readForChange(ctx context.Context, tenant string) (row *command.Tenant, err error) {
-	if err := k.Cluster.Read(ctx); err != nil {
+func (m *Manager) readForChange(ctx context.Context, tenant string) (row *command.Tenant, err error) {
+	if err := m.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	err = k.State.View(func(v *state.View) (err error) {
+	err = m.State.View(func(v *state.View) (err error) {
 		if v.Version() < uint64(command.MinVersion(command.Type_SET_TENANT_KEY)) {
 			return problem.New(problem.ClusterState, "a tenant cannot have a key in the HSM while nodes of the earlier release may be in the cluster").
 				WithAdvice("finalise the upgrade first, with 'gatehouse cluster finalise'")
@@ -96,21 +96,21 @@ func (k *Keeper) readForChange(ctx context.Context, tenant string) (row *command
 		}
 		return err
 	})
-	if err == nil && k.HSM != nil {
-		k.HSM.Retry()
+	if err == nil && m.HSM != nil {
+		m.HSM.Retry()
 	}
 	return row, err
 }
 
 // checkLabel refuses a key before the HSM is asked. The state makes the final check against other tenants' keys.
-func (k *Keeper) checkLabel(label string) error {
-	if k.HSM == nil {
+func (m *Manager) checkLabel(label string) error {
+	if m.HSM == nil {
 		return hsmProblem(errNoHSM)
 	}
-	if k.isSlotKey(label) {
+	if m.isSlotKey(label) {
 		return problem.New(problem.BadValue, "%v", errSlotKey).WithField("hsm_key").WithAdvice("give the tenant a key of its own")
 	}
-	return k.State.View(func(v *state.View) error {
+	return m.State.View(func(v *state.View) error {
 		owner, err := v.TenantOfHSMKey(label)
 		if owner != "" {
 			return proposal.Refusal(state.HSMKeyInUse)
@@ -121,24 +121,24 @@ func (k *Keeper) checkLabel(label string) error {
 
 var errSlotKey = errors.New("this key in the HSM belongs to a seal slot, so withdrawing it would affect all tenants")
 
-func (k *Keeper) isSlotKey(label string) bool {
+func (m *Manager) isSlotKey(label string) bool {
 	return keys.HSMKeyName{Label: label}.IsManaged() ||
-		slices.ContainsFunc(k.Keys.Status().Slots, func(s keys.Slot) bool { return s.HSMKey.Label == label })
+		slices.ContainsFunc(m.Keys.Status().Slots, func(s keys.Slot) bool { return s.HSMKey.Label == label })
 }
 
 // prepare returns the command for a new HSM key, without that key, and the secret that it must encrypt.
-func (k *Keeper) prepare(ctx context.Context, row *command.Tenant) (p *command.SetTenantKey, secret []byte, err error) {
+func (m *Manager) prepare(ctx context.Context, row *command.Tenant) (p *command.SetTenantKey, secret []byte, err error) {
 	p = &command.SetTenantKey{Key: row.Key, Before: row.Key}
 	if row.HsmKey != nil {
-		secret, err = k.currentSecret(ctx, row)
+		secret, err = m.currentSecret(ctx, row)
 		return p, secret, err
 	}
-	p.Key, secret, p.Rotated, err = k.Keys.ProtectTenant(row.Id, row.Key)
+	p.Key, secret, p.Rotated, err = m.Keys.ProtectTenant(row.Id, row.Key)
 	return p, secret, err
 }
 
-func (k *Keeper) currentSecret(ctx context.Context, row *command.Tenant) ([]byte, error) {
-	secret, err := k.decryptSecret(ctx, row.Id, row.HsmKey)
+func (m *Manager) currentSecret(ctx context.Context, row *command.Tenant) ([]byte, error) {
+	secret, err := m.decryptSecret(ctx, row.Id, row.HsmKey)
 	if errors.Is(err, hsm.ErrKeyGone) {
 		return nil, problem.New(problem.ClusterState, "the tenant's current key %q was withdrawn, and the change needs it", row.HsmKey.Label).
 			WithAdvice("restore that key in the HSM, and repeat the request").WithCause(err)
@@ -157,10 +157,10 @@ func hsmProblem(err error) error {
 }
 
 // commit proposes a change. Its event goes to the tenant's own log, because the tenant's auditors must see it.
-func (k *Keeper) commit(ctx context.Context, c access.Caller, tenant string, p *command.SetTenantKey, facts map[string]string) error {
+func (m *Manager) commit(ctx context.Context, c access.Caller, tenant string, p *command.SetTenantKey, facts map[string]string) error {
 	e := proposal.Event(c, audit.TenantKey, "tenant", tenant)
 	e.Facts, c.Tenant = facts, tenant
-	if _, err := k.Propose(ctx, c, command.Type_SET_TENANT_KEY, p, nil, e); err != nil {
+	if _, err := m.Propose(ctx, c, command.Type_SET_TENANT_KEY, p, nil, e); err != nil {
 		return fmt.Errorf("changing the key of tenant %s: %w", tenant, err)
 	}
 	return nil

@@ -45,17 +45,17 @@ type probeAnswer struct {
 }
 
 // probeAll proves that every member can decrypt the tenant's secret.
-func (k *Keeper) probeAll(ctx context.Context, p probe) error {
+func (m *Manager) probeAll(ctx context.Context, p probe) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	nodes := k.members()
+	nodes := m.members()
 	answers := make([]probeAnswer, len(nodes))
 	var asking sync.WaitGroup
 	for i, node := range nodes {
 		asking.Go(func() {
-			if node == k.Node {
-				answers[i] = k.answerProbe(ctx, p)
-			} else if err := k.ask(ctx, node, ProbePath, p, &answers[i]); err != nil {
+			if node == m.Node {
+				answers[i] = m.answerProbe(ctx, p)
+			} else if err := m.ask(ctx, node, ProbePath, p, &answers[i]); err != nil {
 				answers[i].Error = "it does not answer"
 			}
 		})
@@ -64,7 +64,7 @@ func (k *Keeper) probeAll(ctx context.Context, p probe) error {
 	var failed []string
 	for i, a := range answers {
 		if a.Error != "" {
-			failed = append(failed, fmt.Sprintf("node %s cannot use the key (%s)", k.Name(nodes[i]), a.Error))
+			failed = append(failed, fmt.Sprintf("node %s cannot use the key (%s)", m.Name(nodes[i]), a.Error))
 		}
 	}
 	if len(failed) > 0 {
@@ -74,15 +74,15 @@ func (k *Keeper) probeAll(ctx context.Context, p probe) error {
 	return nil
 }
 
-func (k *Keeper) members() []string { return append([]string{k.Node}, k.Peers.Others()...) }
+func (m *Manager) members() []string { return append([]string{m.Node}, m.Peers.Others()...) }
 
-func (k *Keeper) answerProbe(ctx context.Context, p probe) probeAnswer {
-	t, err := k.Keys.Tenant(p.Tenant, p.Key)
-	if err == nil && k.isSlotKey(p.Label) {
+func (m *Manager) answerProbe(ctx context.Context, p probe) probeAnswer {
+	t, err := m.Keys.Tenant(p.Tenant, p.Key)
+	if err == nil && m.isSlotKey(p.Label) {
 		err = errSlotKey
 	}
 	if err == nil {
-		err = k.unlock(ctx, t, p.Tenant, &command.HSMKey{Label: p.Label, Secret: p.Secret})
+		err = m.unlock(ctx, t, p.Tenant, &command.HSMKey{Label: p.Label, Secret: p.Secret})
 	}
 	if err != nil {
 		return probeAnswer{err.Error()}
@@ -91,18 +91,18 @@ func (k *Keeper) answerProbe(ctx context.Context, p probe) probeAnswer {
 }
 
 // ServeProbe handles another node's request at ProbePath.
-func (k *Keeper) ServeProbe(w http.ResponseWriter, r *http.Request) {
+func (m *Manager) ServeProbe(w http.ResponseWriter, r *http.Request) {
 	var p probe
 	if err := json.NewDecoder(io.LimitReader(r.Body, maxMessage)).Decode(&p); err != nil {
 		http.Error(w, "the request is malformed", http.StatusBadRequest)
 		return
 	}
-	_ = json.NewEncoder(w).Encode(k.answerProbe(r.Context(), p)) // fails only if the other node has disconnected
+	_ = json.NewEncoder(w).Encode(m.answerProbe(r.Context(), p)) // fails only if the other node has disconnected
 }
 
 // ServeStatus handles another node's request at StatusPath.
-func (k *Keeper) ServeStatus(w http.ResponseWriter, _ *http.Request) {
-	all, err := k.localStatus()
+func (m *Manager) ServeStatus(w http.ResponseWriter, _ *http.Request) {
+	all, err := m.localStatus()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -110,7 +110,7 @@ func (k *Keeper) ServeStatus(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(all) // fails only if the other node has disconnected
 }
 
-func (k *Keeper) ask(ctx context.Context, node, path string, question, answer any) error {
+func (m *Manager) ask(ctx context.Context, node, path string, question, answer any) error {
 	body, err := json.Marshal(question)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (k *Keeper) ask(ctx context.Context, node, path string, question, answer an
 	if err != nil {
 		return err
 	}
-	response, err := k.Peers.Do(node, r)
+	response, err := m.Peers.Do(node, r)
 	if err != nil {
 		return err
 	}

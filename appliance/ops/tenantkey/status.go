@@ -35,18 +35,18 @@ type NodeStatus struct {
 }
 
 // Status returns the protected tenants, with their state on each member.
-func (k *Keeper) Status(ctx context.Context) (all []Status, err error) {
-	if err := k.Cluster.Read(ctx); err != nil {
+func (m *Manager) Status(ctx context.Context) (all []Status, err error) {
+	if err := m.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
-	rows, err := k.protectedTenants()
+	rows, err := m.protectedTenants()
 	if err != nil || len(rows) == 0 {
 		return nil, err
 	}
-	nodes := k.members()
-	answers := k.askStatus(ctx, nodes)
+	nodes := m.members()
+	answers := m.askStatus(ctx, nodes)
 	for _, row := range rows {
-		t, err := k.Keys.Tenant(row.Id, row.Key)
+		t, err := m.Keys.Tenant(row.Id, row.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +60,7 @@ func (k *Keeper) Status(ctx context.Context) (all []Status, err error) {
 		}
 		for i, node := range nodes {
 			told := answers[i][row.Id]
-			s.Nodes = append(s.Nodes, NodeStatus{Node: node, Name: k.Name(node), State: cmp.Or(told.State, Unknown), Problem: told.Problem})
+			s.Nodes = append(s.Nodes, NodeStatus{Node: node, Name: m.Name(node), State: cmp.Or(told.State, Unknown), Problem: told.Problem})
 		}
 		all = append(all, s)
 	}
@@ -68,16 +68,16 @@ func (k *Keeper) Status(ctx context.Context) (all []Status, err error) {
 }
 
 // askStatus returns each node's status by tenant, or nil for a node that does not answer.
-func (k *Keeper) askStatus(ctx context.Context, nodes []string) []map[string]NodeStatus {
+func (m *Manager) askStatus(ctx context.Context, nodes []string) []map[string]NodeStatus {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	answers := make([]map[string]NodeStatus, len(nodes))
 	var asking sync.WaitGroup
 	for i, node := range nodes {
 		asking.Go(func() {
-			if node == k.Node {
-				answers[i], _ = k.localStatus()
-			} else if k.ask(ctx, node, StatusPath, nil, &answers[i]) != nil {
+			if node == m.Node {
+				answers[i], _ = m.localStatus()
+			} else if m.ask(ctx, node, StatusPath, nil, &answers[i]) != nil {
 				answers[i] = nil
 			}
 		})
@@ -88,14 +88,14 @@ func (k *Keeper) askStatus(ctx context.Context, nodes []string) []map[string]Nod
 
 // localStatus returns this node's status by tenant. It covers unprotected tenants too, because this node may not yet
 // have applied the change that the asking node has.
-func (k *Keeper) localStatus() (map[string]NodeStatus, error) {
-	rows, err := k.tenants()
+func (m *Manager) localStatus() (map[string]NodeStatus, error) {
+	rows, err := m.tenants()
 	if err != nil {
 		return nil, err
 	}
-	checks, all := k.lastChecks(), map[string]NodeStatus{}
+	checks, all := m.lastChecks(), map[string]NodeStatus{}
 	for _, row := range rows {
-		t, err := k.Keys.Tenant(row.Id, row.Key)
+		t, err := m.Keys.Tenant(row.Id, row.Key)
 		if err != nil {
 			all[row.Id] = NodeStatus{State: Unknown, Problem: err.Error()}
 			continue

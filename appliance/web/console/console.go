@@ -42,7 +42,7 @@ type Config struct {
 	kyc.Services
 	Engine   *engine.Engine
 	Admin    *admin.Service
-	HSM      *hsmseal.Keeper
+	HSM      *hsmseal.Manager
 	AuditLog *auditlog.Service
 	Backup   *archiver.Archiver
 	Tier     *tier.Service
@@ -55,7 +55,7 @@ type Config struct {
 	// Anomalies holds the current anomaly alarms.
 	Anomalies *anomaly.Monitor
 	// TenantKeys knows the tenants that have a key in the HSM.
-	TenantKeys *tenantkey.Keeper
+	TenantKeys *tenantkey.Manager
 	// Export responds with an audit log bundle, and Alone runs an expensive operation. Both apply concurrency
 	// limits that the console shares with the API.
 	Export func(context.Context, http.ResponseWriter, access.Caller, string, auditlog.Range, *proposal.Idempotency) error

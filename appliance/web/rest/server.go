@@ -62,7 +62,7 @@ type Config struct {
 	Version string
 	kyc.Services
 	Admin    *admin.Service
-	HSM      *hsmseal.Keeper
+	HSM      *hsmseal.Manager
 	AuditLog *auditlog.Service
 	Imports  *tenantimport.Service
 	Webhooks *webhook.Notifier
@@ -73,7 +73,7 @@ type Config struct {
 	Members  *membership.Service
 	Keys     *keyrotation.Rotator
 
-	TenantKeys *tenantkey.Keeper
+	TenantKeys *tenantkey.Manager
 
 	Engine   *engine.Engine
 	Sources  health.Sources

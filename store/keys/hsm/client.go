@@ -13,11 +13,11 @@ import (
 // Client uses the keys of one token. It is safe for concurrent use, and makes one call at a time. It logs in at
 // the first call, and again only after the child has failed.
 type Client struct {
-	config Config
-	ledger ledger
-	life   context.Context // ends with Close
-	stop   context.CancelFunc
-	retry  atomic.Bool // skips the current pause
+	config    Config
+	loginFile loginFile
+	life      context.Context // ends with Close
+	stop      context.CancelFunc
+	retry     atomic.Bool // skips the current pause
 
 	turn      chan struct{} // a lock that guards the fields below
 	child     *process      // nil unless logged in
@@ -32,12 +32,12 @@ func New(c Config) (*Client, error) {
 	if err := c.Validate(); err != nil {
 		return nil, err
 	}
-	if c.Ledger == "" {
+	if c.LoginFile == "" {
 		return nil, errors.New("an HSM client needs a file in which to remember rejected PINs")
 	}
-	client := &Client{config: c, ledger: ledger{c.Ledger}, turn: make(chan struct{}, 1)}
+	client := &Client{config: c, loginFile: loginFile{c.LoginFile}, turn: make(chan struct{}, 1)}
 	if c.Counter == nil {
-		client.config.Counter = client.ledger
+		client.config.Counter = client.loginFile
 	}
 	client.life, client.stop = context.WithCancel(context.Background())
 	return client, nil

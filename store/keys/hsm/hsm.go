@@ -56,9 +56,9 @@ type Config struct {
 	// Env is added to the child's environment, which vendors' libraries read to find their configuration.
 	Env []string
 
-	// Ledger is the file in which this machine remembers rejected PINs. New requires it.
-	Ledger string
-	// Counter counts the logins of all nodes. If it is nil, they are counted in Ledger.
+	// LoginFile is the file in which this machine remembers rejected PINs. New requires it.
+	LoginFile string
+	// Counter counts the logins of all nodes. If it is nil, they are counted in LoginFile.
 	Counter Counter
 }
 

@@ -30,9 +30,9 @@ func wantLogins(t *testing.T, token *hsmtest.Token, accepted, rejected int) {
 }
 
 // generateOnce does what a tool does: it starts a client, makes one call and exits.
-func generateOnce(t *testing.T, c hsm.Config, ledger string) error {
+func generateOnce(t *testing.T, c hsm.Config, loginFile string) error {
 	t.Helper()
-	c.Ledger = ledger
+	c.LoginFile = loginFile
 	client, err := hsm.New(c)
 	want(t, err, nil)
 	defer client.Close()
@@ -112,42 +112,42 @@ func TestHangingLibrary(t *testing.T) {
 }
 
 func TestWrongPINsAreCountedAcrossRuns(t *testing.T) {
-	token, ledger := hsmtest.New(t), filepath.Join(t.TempDir(), "ledger")
+	token, loginFile := hsmtest.New(t), filepath.Join(t.TempDir(), "logins")
 	token.WritePIN("first wrong PIN")
 	for range 3 {
-		want(t, generateOnce(t, token.Config, ledger), hsm.ErrWrongPIN)
+		want(t, generateOnce(t, token.Config, loginFile), hsm.ErrWrongPIN)
 	}
 	wantLogins(t, token, 0, 1)
 	// Another machine learns of the failure from the token.
-	want(t, generateOnce(t, token.Config, ledger+"-elsewhere"), hsm.ErrPINBlocked)
+	want(t, generateOnce(t, token.Config, loginFile+"-elsewhere"), hsm.ErrPINBlocked)
 
 	token.WritePIN(hsmtest.PIN)
-	want(t, generateOnce(t, token.Config, ledger), nil)
+	want(t, generateOnce(t, token.Config, loginFile), nil)
 	for _, pin := range []string{"second wrong PIN", "third wrong PIN"} {
 		token.WritePIN(pin)
-		want(t, generateOnce(t, token.Config, ledger), hsm.ErrWrongPIN)
+		want(t, generateOnce(t, token.Config, loginFile), hsm.ErrWrongPIN)
 	}
 	token.WritePIN("fourth wrong PIN")
-	want(t, generateOnce(t, token.Config, ledger), hsm.ErrPINBlocked)
+	want(t, generateOnce(t, token.Config, loginFile), hsm.ErrPINBlocked)
 	wantLogins(t, token, 1, 3)
-	if data, err := os.ReadFile(ledger); err != nil || bytes.Contains(data, []byte("wrong PIN")) {
-		t.Fatalf("ledger %s: %v", data, err)
+	if data, err := os.ReadFile(loginFile); err != nil || bytes.Contains(data, []byte("wrong PIN")) {
+		t.Fatalf("login file %s: %v", data, err)
 	}
 }
 
 func TestCrashInLogin(t *testing.T) {
-	token, ledger := hsmtest.New(t), filepath.Join(t.TempDir(), "ledger")
+	token, loginFile := hsmtest.New(t), filepath.Join(t.TempDir(), "logins")
 	end := token.Inject(hsmtest.CrashInLogin)
 	for range 3 {
-		want(t, generateOnce(t, token.Config, ledger), hsm.ErrUnavailable)
+		want(t, generateOnce(t, token.Config, loginFile), hsm.ErrUnavailable)
 	}
 	end()
-	want(t, generateOnce(t, token.Config, ledger), nil) // the crashes have used up nothing
+	want(t, generateOnce(t, token.Config, loginFile), nil) // the crashes have used up nothing
 
 	token.Inject(hsmtest.CrashInLogin)
 	token.WritePIN("a wrong PIN")
 	for _, target := range []error{hsm.ErrUnavailable, hsm.ErrUnavailable, hsm.ErrPINBlocked, hsm.ErrPINBlocked} {
-		want(t, generateOnce(t, token.Config, ledger), target)
+		want(t, generateOnce(t, token.Config, loginFile), target)
 	}
 	wantLogins(t, token, 4, 2)
 }
@@ -172,7 +172,7 @@ func TestBadSettingsSpendNoLogin(t *testing.T) {
 		c := token.Config
 		change(&c)
 		_, inspected := hsm.Inspect(t.Context(), c)
-		for _, err := range []error{inspected, generateOnce(t, c, filepath.Join(t.TempDir(), "ledger"))} {
+		for _, err := range []error{inspected, generateOnce(t, c, filepath.Join(t.TempDir(), "logins"))} {
 			if err == nil || !strings.Contains(err.Error(), message) {
 				t.Errorf("got %v, want %q", err, message)
 			}
@@ -186,5 +186,5 @@ func TestBadSettingsSpendNoLogin(t *testing.T) {
 	want(t, token.Client().GenerateKey(t.Context(), "key"), hsm.ErrPINBlocked)
 	end()
 	wantLogins(t, token, 0, 0)
-	want(t, generateOnce(t, windows, filepath.Join(t.TempDir(), "ledger")), nil)
+	want(t, generateOnce(t, windows, filepath.Join(t.TempDir(), "logins")), nil)
 }

@@ -56,7 +56,7 @@ func (c *Client) connect() error {
 		return err
 	}
 	defer clear(pin)
-	if err := c.ledger.checkPIN(c.config, pin); err != nil {
+	if err := c.loginFile.checkPIN(c.config, pin); err != nil {
 		return err
 	}
 	var token Token
@@ -77,7 +77,7 @@ func (c *Client) connect() error {
 		c.unsettled = c.settle(Accepted) != nil
 	case r.Fault == faultWrongPIN:
 		err = fmt.Errorf("%w: token %q rejected it: write the right PIN to %s", ErrWrongPIN, c.config.Token, c.config.PINFile)
-		return errors.Join(err, c.ledger.rememberPIN(c.config.Token, pin), c.settle(Rejected))
+		return errors.Join(err, c.loginFile.rememberPIN(c.config.Token, pin), c.settle(Rejected))
 	case r.Fault == faultPINLocked:
 		_ = c.settle(Rejected) // if this fails, the reservation still counts
 	}
@@ -118,10 +118,10 @@ func Inspect(ctx context.Context, c Config) (Token, error) {
 		return Token{}, err
 	}
 	child.kill()
-	if err := token.checkLogin(c, pin); err != nil || c.Ledger == "" {
+	if err := token.checkLogin(c, pin); err != nil || c.LoginFile == "" {
 		return token, err
 	}
-	return token, ledger{c.Ledger}.checkPIN(c, pin)
+	return token, loginFile{c.LoginFile}.checkPIN(c, pin)
 }
 
 // PINWritten returns when the PIN file last changed. It uses the inode's change time, which a copy cannot preserve.

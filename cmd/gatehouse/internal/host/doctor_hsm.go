@@ -16,7 +16,7 @@ func (r *runFlags) checkHSM(ctx context.Context) []installer.Check {
 	if !c.IsSet() {
 		return nil
 	}
-	c.Ledger = filepath.Join(r.config.Data, datadir.HSMLedger)
+	c.LoginFile = filepath.Join(r.config.Data, datadir.HSMLoginFile)
 	token, err := hsm.Inspect(ctx, c)
 	check := installer.Check{Name: "HSM", Verdict: installer.Pass,
 		Found: fmt.Sprintf("token %q (%s %s) is present; the PIN was not tried", c.Token, token.Manufacturer, token.Model)}

@@ -41,7 +41,7 @@ const (
 
 // Token is a SoftHSM token in a temporary directory.
 type Token struct {
-	// Config is for a node or a tool, which add their own Ledger. Another process needs Config.Env in its
+	// Config is for a node or a tool, which add their own LoginFile. Another process needs Config.Env in its
 	// environment.
 	Config hsm.Config
 
@@ -65,12 +65,12 @@ func New(t testing.TB) *Token {
 	return k
 }
 
-// Client returns a client with a ledger of its own, such as the bank's key custodian would use to generate and
+// Client returns a client with a login file of its own, such as the bank's key custodian would use to generate and
 // destroy keys. It is closed when the test ends.
 func (k *Token) Client() *hsm.Client {
 	k.t.Helper()
 	c := k.Config
-	c.Ledger = filepath.Join(k.t.TempDir(), "ledger")
+	c.LoginFile = filepath.Join(k.t.TempDir(), "logins")
 	client, err := hsm.New(c)
 	k.check(err)
 	k.t.Cleanup(func() { client.Close() })

@@ -15,14 +15,14 @@ import (
 	"gatehouse/store/disk"
 )
 
-// maxRejectedPINs bounds the ledger. The oldest PIN is forgotten first.
+// maxRejectedPINs bounds the login file. The oldest PIN is forgotten first.
 const maxRejectedPINs = 64
 
-// ledger is a file in which one machine remembers the PINs that tokens have rejected, so that it never sends one
+// loginFile is a file in which one machine remembers the PINs that tokens have rejected, so that it never sends one
 // twice. It is also the Counter of tools that run without a cluster.
-type ledger struct{ path string }
+type loginFile struct{ path string }
 
-// tokenRecord is the ledger's entry for one token.
+// tokenRecord is the login file's entry for one token.
 type tokenRecord struct {
 	// Rejected holds Argon2id hashes with Salt, because a mistyped PIN is close to the right one.
 	Rejected [][]byte `json:"rejected,omitempty"`
@@ -36,7 +36,7 @@ func (r *tokenRecord) hash(pin []byte) []byte {
 	return argon2.IDKey(pin, r.Salt, 3, 64<<10, 4, 32) // RFC 9106, section 4, second option
 }
 
-func (l ledger) read() (map[string]tokenRecord, error) {
+func (l loginFile) read() (map[string]tokenRecord, error) {
 	var tokens map[string]tokenRecord
 	data, err := os.ReadFile(l.path)
 	if err == nil {
@@ -52,7 +52,7 @@ func (l ledger) read() (map[string]tokenRecord, error) {
 }
 
 // update changes a token's record durably, unless change fails.
-func (l ledger) update(token string, change func(*tokenRecord) error) error {
+func (l loginFile) update(token string, change func(*tokenRecord) error) error {
 	tokens, err := l.read()
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (l ledger) update(token string, change func(*tokenRecord) error) error {
 }
 
 // checkPIN returns ErrWrongPIN if the token has rejected pin before.
-func (l ledger) checkPIN(c Config, pin []byte) error {
+func (l loginFile) checkPIN(c Config, pin []byte) error {
 	tokens, err := l.read()
 	r := tokens[c.Token]
 	if err != nil || len(r.Rejected) == 0 {
@@ -96,7 +96,7 @@ func (l ledger) checkPIN(c Config, pin []byte) error {
 	return nil
 }
 
-func (l ledger) rememberPIN(token string, pin []byte) error {
+func (l loginFile) rememberPIN(token string, pin []byte) error {
 	return l.update(token, func(r *tokenRecord) error {
 		if r.Salt == nil {
 			r.Salt = []byte(rand.Text())
@@ -108,7 +108,7 @@ func (l ledger) rememberPIN(token string, pin []byte) error {
 
 // Reserve implements Counter. The token's flag is all that this machine knows about the logins of others, so a
 // failure that is not its own blocks it.
-func (l ledger) Reserve(_ context.Context, login Login) error {
+func (l loginFile) Reserve(_ context.Context, login Login) error {
 	return l.update(login.Token, func(r *tokenRecord) error {
 		if r.Pending && login.CountLow {
 			r.Failures++
@@ -127,7 +127,7 @@ func (l ledger) Reserve(_ context.Context, login Login) error {
 }
 
 // Settle implements Counter.
-func (l ledger) Settle(_ context.Context, token string, o Outcome) error {
+func (l loginFile) Settle(_ context.Context, token string, o Outcome) error {
 	return l.update(token, func(r *tokenRecord) error {
 		r.Pending = false
 		switch o {

@@ -27,7 +27,7 @@ const (
 
 var errNotConfigured = errors.New("the node has an HSM slot but no HSM: set hsm-library, hsm-token and hsm-pin-file, or remove the slot")
 
-// Config holds the dependencies of a Keeper.
+// Config holds the dependencies of a Manager.
 type Config struct {
 	Counter
 	Keys     *keys.Store
@@ -42,88 +42,88 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Keeper does the background work for a node's HSM slots.
-type Keeper struct {
+// Manager does the background work for a node's HSM slots.
+type Manager struct {
 	Config
 	verified time.Time
 	problem  atomic.Value // string
 }
 
-// New returns a Keeper. Call Run to start it.
-func New(c Config) *Keeper { return &Keeper{Config: c} }
+// New returns a Manager. Call Run to start it.
+func New(c Config) *Manager { return &Manager{Config: c} }
 
-func (k *Keeper) unit() time.Duration { return cmp.Or(k.Settings.Backoff, time.Second) }
+func (m *Manager) unit() time.Duration { return cmp.Or(m.Settings.Backoff, time.Second) }
 
 // Run calls Step until ctx ends.
-func (k *Keeper) Run(ctx context.Context) {
-	tick := time.NewTicker(stepEvery * k.unit())
+func (m *Manager) Run(ctx context.Context) {
+	tick := time.NewTicker(stepEvery * m.unit())
 	defer tick.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			k.Step(ctx)
+			m.Step(ctx)
 		}
 	}
 }
 
 // Step does the work that is due and updates the alarm. It must not be called concurrently.
-func (k *Keeper) Step(ctx context.Context) {
-	err, problem := k.step(ctx), ""
+func (m *Manager) Step(ctx context.Context) {
+	err, problem := m.step(ctx), ""
 	switch {
 	case errors.Is(err, disk.ErrSync):
-		k.Fatal(err)
+		m.Fatal(err)
 		return
 	case ctx.Err() != nil:
 		return
 	case err != nil:
-		problem, k.verified = err.Error(), time.Time{}
+		problem, m.verified = err.Error(), time.Time{}
 	}
-	k.problem.Store(problem)
-	k.Alarm(problem)
+	m.problem.Store(problem)
+	m.Alarm(problem)
 }
 
-func (k *Keeper) step(ctx context.Context) error {
-	seal := k.Keys.Status()
+func (m *Manager) step(ctx context.Context) error {
+	seal := m.Keys.Status()
 	hasSlot := seal.Has(keys.HSM)
 	switch {
-	case k.Client == nil && hasSlot:
+	case m.Client == nil && hasSlot:
 		return errNotConfigured
-	case k.Client == nil, seal.Manual:
+	case m.Client == nil, seal.Manual:
 		return nil
 	case seal.Sealed && hasSlot:
-		if err := k.Unseal(ctx); err != nil {
+		if err := m.Unseal(ctx); err != nil {
 			return err
 		}
 	}
-	destroyed, err := k.Keys.RefreshHSMSlots(ctx, k.Client)
+	destroyed, err := m.Keys.RefreshHSMSlots(ctx, m.Client)
 	for _, label := range destroyed {
 		e := &command.Event{Action: string(audit.KeyDestroy), ObjectType: "hsm_key", ObjectId: label, Result: string(audit.OK),
-			Facts: map[string]string{"node": k.Node}}
-		if err := k.Record(ctx, access.Caller{}, e); err != nil {
-			k.Log.Warn("an HSM key was destroyed, but the audit log does not say so", "key", label, "error", err)
+			Facts: map[string]string{"node": m.Node}}
+		if err := m.Record(ctx, access.Caller{}, e); err != nil {
+			m.Log.Warn("an HSM key was destroyed, but the audit log does not say so", "key", label, "error", err)
 		}
 	}
 	if err != nil || !hasSlot {
 		return err
 	}
-	if time.Since(k.verified) >= verifyEvery*k.unit() {
-		if err := k.Keys.VerifyHSMSlots(ctx, k.Client); err != nil {
+	if time.Since(m.verified) >= verifyEvery*m.unit() {
+		if err := m.Keys.VerifyHSMSlots(ctx, m.Client); err != nil {
 			return err
 		}
-		k.verified = time.Now()
+		m.verified = time.Now()
 	}
-	return k.checkNextLogin()
+	return m.checkNextLogin()
 }
 
 // checkNextLogin warns a node that is still logged in if it could not log in after a restart.
-func (k *Keeper) checkNextLogin() error {
-	t, err := k.logins(k.Settings.Token)
+func (m *Manager) checkNextLogin() error {
+	t, err := m.logins(m.Settings.Token)
 	if err != nil {
 		return err
 	}
-	written, err := k.Settings.PINWritten()
+	written, err := m.Settings.PINWritten()
 	if err != nil {
 		return err
 	}
@@ -138,10 +138,10 @@ type Status struct {
 }
 
 // Status returns the outcome of the last step. It does not call the HSM.
-func (k *Keeper) Status() Status {
-	s := Status{Token: k.Settings.Token}
-	s.Problem, _ = k.problem.Load().(string)
-	if t, err := k.logins(s.Token); err == nil {
+func (m *Manager) Status() Status {
+	s := Status{Token: m.Settings.Token}
+	s.Problem, _ = m.problem.Load().(string)
+	if t, err := m.logins(s.Token); err == nil {
 		s.FailedLogins = state.FailedLogins(t)
 	}
 	return s

@@ -44,7 +44,7 @@ type Peers interface {
 	Do(node string, r *http.Request) (*http.Response, error)
 }
 
-// Config holds the dependencies of a Keeper.
+// Config holds the dependencies of a Manager.
 type Config struct {
 	*proposal.Proposer
 	Cluster Cluster
@@ -60,8 +60,8 @@ type Config struct {
 	Log   *slog.Logger
 }
 
-// Keeper locks and unlocks the tenants of one node. It is safe for concurrent use.
-type Keeper struct {
+// Manager locks and unlocks the tenants of one node. It is safe for concurrent use.
+type Manager struct {
 	Config
 	wake chan chan struct{} // asks for a pass, whose end closes the channel
 
@@ -80,23 +80,23 @@ type check struct {
 	recorded  bool // the audit log's last event of this node is a lock
 }
 
-// New returns a Keeper. Protected tenants stay locked until Run has asked the HSM.
-func New(c Config) *Keeper {
+// New returns a Manager. Protected tenants stay locked until Run has asked the HSM.
+func New(c Config) *Manager {
 	c.Every = cmp.Or(c.Every, time.Minute)
-	return &Keeper{Config: c, wake: make(chan chan struct{}, 1), checks: map[string]check{}}
+	return &Manager{Config: c, wake: make(chan chan struct{}, 1), checks: map[string]check{}}
 }
 
 // Run checks the tenants' keys until ctx is done.
-func (k *Keeper) Run(ctx context.Context) {
-	tick := time.NewTicker(k.Every / retriesPerCheck)
+func (m *Manager) Run(ctx context.Context) {
+	tick := time.NewTicker(m.Every / retriesPerCheck)
 	defer tick.Stop()
 	for done := make(chan struct{}); ; {
-		k.checkDue(ctx)
+		m.checkDue(ctx)
 		close(done)
 		select {
 		case <-ctx.Done():
 			return
-		case done = <-k.wake:
+		case done = <-m.wake:
 		case <-tick.C:
 			done = make(chan struct{})
 		}
@@ -105,15 +105,15 @@ func (k *Keeper) Run(ctx context.Context) {
 
 // AwaitUnlock gives Run a few seconds to unlock the tenants, so that a node with a working HSM does not become ready
 // without them.
-func (k *Keeper) AwaitUnlock(ctx context.Context) {
-	if rows, _ := k.protectedTenants(); len(rows) == 0 {
+func (m *Manager) AwaitUnlock(ctx context.Context) {
+	if rows, _ := m.protectedTenants(); len(rows) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, startWait)
 	defer cancel()
 	done := make(chan struct{})
 	select {
-	case k.wake <- done:
+	case m.wake <- done:
 	case <-ctx.Done():
 	}
 	select {
@@ -122,59 +122,59 @@ func (k *Keeper) AwaitUnlock(ctx context.Context) {
 	}
 }
 
-func (k *Keeper) tenants() (all []*command.Tenant, err error) {
-	err = k.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err })
+func (m *Manager) tenants() (all []*command.Tenant, err error) {
+	err = m.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err })
 	return all, err
 }
 
-func (k *Keeper) protectedTenants() ([]*command.Tenant, error) {
-	all, err := k.tenants()
+func (m *Manager) protectedTenants() ([]*command.Tenant, error) {
+	all, err := m.tenants()
 	return slices.DeleteFunc(all, func(t *command.Tenant) bool { return t.HsmKey == nil }), err
 }
 
-func (k *Keeper) lastChecks() map[string]check {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return maps.Clone(k.checks)
+func (m *Manager) lastChecks() map[string]check {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return maps.Clone(m.checks)
 }
 
 // checkDue checks the tenants that are locked, have another key, or were last checked an interval ago.
-func (k *Keeper) checkDue(ctx context.Context) {
-	rows, err := k.protectedTenants()
-	if err != nil || k.Keys.Sealed() { // the state reports its own errors
+func (m *Manager) checkDue(ctx context.Context) {
+	rows, err := m.protectedTenants()
+	if err != nil || m.Keys.Sealed() { // the state reports its own errors
 		return
 	}
-	left := k.lastChecks()
+	left := m.lastChecks()
 	for _, row := range rows {
 		last := left[row.Id]
 		delete(left, row.Id)
-		t, err := k.Keys.Tenant(row.Id, row.Key)
+		t, err := m.Keys.Tenant(row.Id, row.Key)
 		if err != nil { // the node is being sealed, or waits for a key-ring
 			continue
 		}
-		if t.Locked() || last.err != nil || !isSameKey(last.key, row.HsmKey) || time.Since(last.at) >= k.Every {
-			k.checkTenant(ctx, row, t, last)
+		if t.Locked() || last.err != nil || !isSameKey(last.key, row.HsmKey) || time.Since(last.at) >= m.Every {
+			m.checkTenant(ctx, row, t, last)
 		}
 	}
 	for tenant, last := range left { // they were deleted, or their protection was turned off
-		k.mu.Lock()
-		delete(k.checks, tenant)
-		k.mu.Unlock()
-		if _, err := k.readTenant(tenant); errors.Is(err, state.ErrNotFound) {
+		m.mu.Lock()
+		delete(m.checks, tenant)
+		m.mu.Unlock()
+		if _, err := m.readTenant(tenant); errors.Is(err, state.ErrNotFound) {
 			last.tenant.Lock()
 		} else if last.locked {
-			k.Unlocked(tenant)
+			m.Unlocked(tenant)
 		}
 	}
 }
 
 func isSameKey(a, b *command.HSMKey) bool { return string(a.GetSecret()) == string(b.GetSecret()) }
 
-func (k *Keeper) checkTenant(ctx context.Context, row *command.Tenant, t *keys.Tenant, last check) {
+func (m *Manager) checkTenant(ctx context.Context, row *command.Tenant, t *keys.Tenant, last check) {
 	wasLocked := last.locked || t.Locked()
-	err := k.unlock(ctx, t, row.Id, row.HsmKey)
+	err := m.unlock(ctx, t, row.Id, row.HsmKey)
 	gone := errors.Is(err, hsm.ErrKeyGone)
-	if ctx.Err() != nil || errors.Is(err, keys.ErrSealed) || gone && k.hasMoved(row) {
+	if ctx.Err() != nil || errors.Is(err, keys.ErrSealed) || gone && m.hasMoved(row) {
 		return
 	}
 	if gone {
@@ -183,37 +183,37 @@ func (k *Keeper) checkTenant(ctx context.Context, row *command.Tenant, t *keys.T
 	now := check{tenant: t, key: row.HsmKey, at: time.Now(), err: err, locked: t.Locked(),
 		withdrawn: gone || err != nil && last.withdrawn, recorded: last.recorded}
 	if now.locked {
-		k.Locked(row.Id) // each time, because a request that was under way may have filled a cache again
+		m.Locked(row.Id) // each time, because a request that was under way may have filled a cache again
 	}
 	switch {
 	case now.locked && !last.locked:
-		k.Log.Warn("a tenant is locked", "tenant", row.Id, "error", err)
+		m.Log.Warn("a tenant is locked", "tenant", row.Id, "error", err)
 	case !now.locked && wasLocked:
-		k.Unlocked(row.Id)
-		k.Log.Info("a tenant is unlocked", "tenant", row.Id)
+		m.Unlocked(row.Id)
+		m.Log.Info("a tenant is unlocked", "tenant", row.Id)
 	}
-	if now.withdrawn != now.recorded && k.recordLock(ctx, row, now.withdrawn) == nil { // otherwise the next check repeats it
+	if now.withdrawn != now.recorded && m.recordLock(ctx, row, now.withdrawn) == nil { // otherwise the next check repeats it
 		now.recorded = now.withdrawn
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.checks[row.Id] = now
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.checks[row.Id] = now
 }
 
 // hasMoved reports whether a tenant has got another key since row was read. The earlier one may then be destroyed.
-func (k *Keeper) hasMoved(row *command.Tenant) bool {
-	now, err := k.readTenant(row.Id)
+func (m *Manager) hasMoved(row *command.Tenant) bool {
+	now, err := m.readTenant(row.Id)
 	return err == nil && !isSameKey(now.HsmKey, row.HsmKey)
 }
 
-func (k *Keeper) readTenant(tenant string) (row *command.Tenant, err error) {
-	err = k.State.View(func(v *state.View) (err error) { row, err = v.Tenant(tenant); return err })
+func (m *Manager) readTenant(tenant string) (row *command.Tenant, err error) {
+	err = m.State.View(func(v *state.View) (err error) { row, err = v.Tenant(tenant); return err })
 	return row, err
 }
 
 // unlock has the HSM decrypt a tenant's secret, and hands it to the key store.
-func (k *Keeper) unlock(ctx context.Context, t *keys.Tenant, tenant string, key *command.HSMKey) error {
-	secret, err := k.decryptSecret(ctx, tenant, key)
+func (m *Manager) unlock(ctx context.Context, t *keys.Tenant, tenant string, key *command.HSMKey) error {
+	secret, err := m.decryptSecret(ctx, tenant, key)
 	if err != nil {
 		return err
 	}
@@ -221,17 +221,17 @@ func (k *Keeper) unlock(ctx context.Context, t *keys.Tenant, tenant string, key 
 	return t.Unlock(secret)
 }
 
-func (k *Keeper) decryptSecret(ctx context.Context, tenant string, key *command.HSMKey) ([]byte, error) {
-	if k.HSM == nil {
+func (m *Manager) decryptSecret(ctx context.Context, tenant string, key *command.HSMKey) ([]byte, error) {
+	if m.HSM == nil {
 		return nil, errNoHSM
 	}
-	return k.HSM.Decrypt(ctx, key.Label, key.Secret, secretAAD(tenant))
+	return m.HSM.Decrypt(ctx, key.Label, key.Secret, secretAAD(tenant))
 }
 
 // secretAAD binds an encrypted secret to its tenant.
 func secretAAD(tenant string) []byte { return []byte("gatehouse/tenant-secret/1/" + tenant) }
 
-func (k *Keeper) recordLock(ctx context.Context, row *command.Tenant, locked bool) error {
+func (m *Manager) recordLock(ctx context.Context, row *command.Tenant, locked bool) error {
 	ctx, cancel := context.WithTimeout(ctx, eventTimeout)
 	defer cancel()
 	c, action := access.Caller{Tenant: row.Id}, audit.TenantUnlock
@@ -239,14 +239,14 @@ func (k *Keeper) recordLock(ctx context.Context, row *command.Tenant, locked boo
 		action = audit.TenantLock
 	}
 	e := proposal.Event(c, action, "tenant", row.Id)
-	e.Facts = map[string]string{"node": k.Node}
-	return k.Record(ctx, c, e)
+	e.Facts = map[string]string{"node": m.Node}
+	return m.Record(ctx, c, e)
 }
 
 // Alarms returns the details of this node's alarms: the tenants that are locked, and those that are served although
 // their key cannot be checked. An empty one is not raised.
-func (k *Keeper) Alarms() (locked, unchecked string) {
-	checks, lines := k.lastChecks(), map[bool][]string{}
+func (m *Manager) Alarms() (locked, unchecked string) {
+	checks, lines := m.lastChecks(), map[bool][]string{}
 	for _, tenant := range slices.Sorted(maps.Keys(checks)) {
 		if c := checks[tenant]; c.err != nil {
 			lines[c.locked] = append(lines[c.locked], fmt.Sprintf("tenant %s: %v", tenant, c.err))

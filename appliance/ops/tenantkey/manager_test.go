@@ -18,7 +18,7 @@ type absentPeers []string
 func (p absentPeers) Others() []string                               { return p }
 func (absentPeers) Do(string, *http.Request) (*http.Response, error) { return nil, errors.New("down") }
 
-func newKeeper(c *kyctest.Cluster) *Keeper {
+func newManager(c *kyctest.Cluster) *Manager {
 	s := c.Store
 	return New(Config{Proposer: s.Proposer, Cluster: c, State: s.State, Keys: s.Keys, Peers: absentPeers{}, Log: s.Log,
 		Name: func(node string) string { return node }, Locked: func(string) {}, Unlocked: func(string) {}, Every: 1})
@@ -27,41 +27,41 @@ func newKeeper(c *kyctest.Cluster) *Keeper {
 func admin() access.Caller { return kyctest.Caller(kyctest.OtherBank, "admin", access.PlatformAdmin) }
 
 func TestSetRefusals(t *testing.T) {
-	kyctest.WantProblem(t, newKeeper(kyctest.NewAt(t, 4)).Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState)
-	k := newKeeper(kyctest.New(t))
-	kyctest.WantProblem(t, k.Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState) // no HSM
+	kyctest.WantProblem(t, newManager(kyctest.NewAt(t, 4)).Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState)
+	m := newManager(kyctest.New(t))
+	kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState) // no HSM
 	token := hsmtest.New(t)
-	k.HSM = token.Client()
+	m.HSM = token.Client()
 	for _, label := range []string{"", " bank", "a\nb", "bänk", strings.Repeat("x", 65)} {
-		kyctest.WantProblem(t, k.Set(t.Context(), admin(), kyctest.Bank, label, true), problem.BadValue)
+		kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, label, true), problem.BadValue)
 	}
-	kyctest.WantProblem(t, k.Set(t.Context(), admin(), "ten_none", "bank", true), problem.NotFound)
+	kyctest.WantProblem(t, m.Set(t.Context(), admin(), "ten_none", "bank", true), problem.NotFound)
 	end := token.Inject(hsmtest.Crash)
-	kyctest.WantProblem(t, k.Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState)
+	kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, "bank", true), problem.ClusterState)
 	end()
-	k.Peers = absentPeers{"nod_b"}
-	if err := k.Set(t.Context(), admin(), kyctest.Bank, "bank", true); err == nil || !strings.Contains(err.Error(), "nod_b") {
+	m.Peers = absentPeers{"nod_b"}
+	if err := m.Set(t.Context(), admin(), kyctest.Bank, "bank", true); err == nil || !strings.Contains(err.Error(), "nod_b") {
 		t.Errorf("with a node down: %v", err)
 	}
-	if rows, err := k.protectedTenants(); len(rows) > 0 || err != nil {
+	if rows, err := m.protectedTenants(); len(rows) > 0 || err != nil {
 		t.Errorf("a refused change has left %v, %v", rows, err)
 	}
 }
 
 func TestOnlyAWithdrawalLocks(t *testing.T) {
 	c, token := kyctest.New(t), hsmtest.New(t)
-	k := newKeeper(c)
-	k.HSM = token.Client()
+	m := newManager(c)
+	m.HSM = token.Client()
 	for _, tenant := range []string{kyctest.Bank, kyctest.OtherBank} {
-		if err := k.Set(t.Context(), admin(), tenant, "key of "+tenant, true); err != nil {
+		if err := m.Set(t.Context(), admin(), tenant, "key of "+tenant, true); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want := func(when string, locked bool) {
 		t.Helper()
-		k.HSM.Retry()
-		k.checkDue(t.Context())
-		alarm, _ := k.Alarms()
+		m.HSM.Retry()
+		m.checkDue(t.Context())
+		alarm, _ := m.Alarms()
 		if c.Store.IsLocked(kyctest.Bank) != locked || strings.Contains(alarm, kyctest.Bank) != locked || c.Store.IsLocked(kyctest.OtherBank) {
 			t.Errorf("%s: want locked to be %t for one tenant only; the alarm is %q", when, locked, alarm)
 		}
@@ -71,15 +71,15 @@ func TestOnlyAWithdrawalLocks(t *testing.T) {
 		want(string(fault), false)
 		end()
 	}
-	k.HSM.Retry()
-	if err := k.HSM.DestroyKey(t.Context(), "key of "+kyctest.Bank); err != nil {
+	m.HSM.Retry()
+	if err := m.HSM.DestroyKey(t.Context(), "key of "+kyctest.Bank); err != nil {
 		t.Fatal(err)
 	}
 	want("destroyed", true)
-	if err := k.HSM.GenerateKey(t.Context(), "key of "+kyctest.Bank); err != nil {
+	if err := m.HSM.GenerateKey(t.Context(), "key of "+kyctest.Bank); err != nil {
 		t.Fatal(err)
 	}
 	want("another key under the label", true)
-	kyctest.WantProblem(t, k.Set(t.Context(), admin(), kyctest.Bank, "next", true), problem.ClusterState)
-	kyctest.WantProblem(t, k.Remove(t.Context(), admin(), kyctest.Bank), problem.ClusterState)
+	kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, "next", true), problem.ClusterState)
+	kyctest.WantProblem(t, m.Remove(t.Context(), admin(), kyctest.Bank), problem.ClusterState)
 }
