@@ -75,12 +75,14 @@ func (c *Certificate) fill(v *state.View, tenant string, disks []state.DataDirRe
 	if err != nil {
 		return err
 	}
-	if err := c.addExports(v, tenant, u); err != nil {
-		return err
-	}
 	if u.ErasedNs == 0 {
 		return problem.New(problem.NotFound, "the person was not erased").WithAdvice("erase the person first")
 	}
+	t, err := v.TenantRecord(tenant)
+	if err != nil {
+		return err
+	}
+	c.addExports(state.ExportsHolding(t, u))
 	return c.fillErasure(v, u, disks)
 }
 

@@ -3,17 +3,11 @@ package subject
 import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
-	"gatehouse/store/state"
 )
 
-// addExports lists the exports of a tenant that may hold the data and the key of u, which no erasure reaches.
-func (c *Certificate) addExports(v *state.View, tenant string, u *command.Subject) error {
-	t, err := v.TenantRecord(tenant)
-	if err != nil {
-		return err
-	}
-	for _, x := range state.ExportsHolding(t, u) {
+// addExports lists exports that may hold the erased data and its keys, which no erasure reaches.
+func (c *Certificate) addExports(exports []*command.TenantExport) {
+	for _, x := range exports {
 		c.Exports = append(c.Exports, audit.TenantExportCopy{ID: x.Id, At: truncateToSecond(x.Last.GetTimeNs())})
 	}
-	return nil
 }

@@ -29,6 +29,7 @@ func (s *Service) TenantCertificate(ctx context.Context, c access.Caller, tenant
 		case t.Deletion == nil:
 			return problem.New(problem.NotFound, "the tenant was not deleted").WithAdvice("'gatehouse tenant list' shows its status")
 		}
+		out.addExports(t.Exports)
 		// The state treats the purged tenant as one erased subject.
 		return out.fillErasure(v, &command.Subject{CreatedNs: t.CreatedNs, ErasedNs: t.Deletion.AtNs, ErasedIndex: t.Deletion.Purged}, disks)
 	})

@@ -11,8 +11,8 @@ func TenantCertificateCommand() cli.Command {
 		Name: "tenant certificate", Args: "TENANT", Online: true, Summary: "show the certificate of a tenant's deletion",
 		Manual: `
 Prints when the tenant was deleted, when its keys were destroyed, and which nodes have
-not wiped its data yet. It also lists former disks and backups that may still hold the
-keys. You must wipe or delete these yourself.
+not wiped its data yet. It also lists former disks, former backups and exports that may
+still hold the keys. You must wipe or delete these yourself.
 
 --out writes the certificate as a text that is signed with the keys of the system log.
 The former tenant can check it with 'audit certificate' and its own policy.
