@@ -409,7 +409,7 @@ func (n *Node) runSnapshotFollowUps(ctx context.Context) {
 }
 
 // purgeErased deletes the local pictures and gallery faces of an erasure that another node proposed, and what
-// the node has in memory of the customers of deleted tenants.
+// the node has in memory of deleted tenants.
 func (n *Node) purgeErased() error {
 	n.wakeups.mu.Lock()
 	names := n.wakeups.blobs
@@ -429,8 +429,7 @@ func (n *Node) purgeErased() error {
 	for _, t := range tenants {
 		remove := n.faces.SyncRemoval
 		if t.Deletion != nil {
-			n.kyc.Subjects.Directory.ForgetTenant(t.Id)
-			remove = n.faces.ForgetTenant
+			remove = n.forgetTenant
 		}
 		if err := remove(t.Id); err != nil {
 			return err
