@@ -12,19 +12,6 @@ import (
 // maxErasureList limits a list of erasures, in bytes. It holds thirty million people.
 const maxErasureList = 1 << 30
 
-// RequestTenantExport asks a second platform administrator to approve an export that is encrypted to the given age public
-// keys. It returns the tenant's exports, the requested one last.
-func (c *Client) RequestTenantExport(ctx context.Context, tenant string, recipients []string) (*api.TenantExports, error) {
-	r, err := newPost("v1", "tenants", tenant, "requests").withKey("").withJSON(map[string]any{"action": "export", "recipients": recipients})
-	if err != nil {
-		return nil, err
-	}
-	if _, err := c.fetchBody(ctx, r, maxResponse); err != nil {
-		return nil, err
-	}
-	return c.TenantExports(ctx, tenant)
-}
-
 // DownloadTenantExport writes an approved export to w. After an error, w may have a part of it. Once the file is stored,
 // call ConfirmTenantExport.
 func (c *Client) DownloadTenantExport(ctx context.Context, tenant, export string, skipLost bool, w io.Writer) error {

@@ -81,7 +81,10 @@ func (e *tenantExportFlags) run(ctx context.Context, c *cli.Call, args []string)
 			return err
 		}
 		return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantExports, error) {
-			return n.RequestTenantExport(ctx, tenant, recipients)
+			if _, err := n.RequestTenantAction(ctx, "", tenant, api.TenantActionRequest{Action: api.TenantActionExport, Recipients: &recipients}); err != nil {
+				return nil, err
+			}
+			return n.TenantExports(ctx, tenant)
 		}, describe)
 	case e.out != "":
 		return cli.CallAndPrint(c, func(n *client.Client) (*storedExport, error) { return e.download(ctx, c, n, tenant) }, (*storedExport).describe)
