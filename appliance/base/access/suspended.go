@@ -9,7 +9,7 @@ func OperationsWhileSuspended() []string {
 	return []string{
 		"getDescription", "getDocumentation", "getUsage",
 		// Finding and reading records.
-		"listSessions", "getSession", "streamSession", "getResult", "getEvidence", "getSessionReport",
+		"listSessions", "getSession", "streamSession", "getResult", "getEvidence", "getChip", "getSessionReport",
 		"searchSubjects", "getSubject", "getScreeningHistory", "getSubjectReport", "exportSubject",
 		"openSessions", "find", "openSession", "openPicture", "openCustomer", "exportCustomer", "downloadSessionReport", "downloadCustomerReport",
 		// Erasure.
@@ -24,6 +24,10 @@ func OperationsWhileSuspended() []string {
 		// Who may do all that.
 		"listUsers", "inviteUser", "changeUser", "disableUser", "resetUser", "signOutUser", "openStaff",
 		"listClients", "createClient", "rotateClientKey", "endClientOverlap", "revokeClient", "openClients", "openClient", "downloadProfile",
+		"openIntegrations", "openConnectors", "listConnectors", // the menu's way to the clients, whose first page for compliance is Connectors
+		"getProvider", "checkProvider", "setProvider", "removeProvider", "openProvider", "getTokenIssuer", "setTokenIssuer", "removeTokenIssuer",
+		// Deliveries go on, so the tenant must be able to stop them and to replace a secret that has leaked.
+		"listWebhooks", "webhookDeliveries", "removeWebhook", "addWebhookSecret", "dropWebhookSecret", "openWebhooks", "openWebhook",
 	}
 }
 
