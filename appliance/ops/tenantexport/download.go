@@ -189,6 +189,8 @@ func describeFailure(err error, disconnected bool) string {
 		return strings.ToValidUTF8(text[:min(len(text), state.MaxExportFailure)], "")
 	case disconnected:
 		return "the connection ended or stalled, or the node stopped; download it again"
+	case errors.Is(err, keys.ErrLocked):
+		return "the tenant was locked, because the HSM does not decrypt its key; make the key available and download again"
 	case errors.Is(err, keys.ErrSealed):
 		return "the node was sealed; unseal it and download again"
 	}
