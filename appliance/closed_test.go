@@ -121,13 +121,13 @@ func audited() (all []access.Route) {
 	last := []string{"retireAuditKey", "removeSlot", "removeBlocked", "removeWebhook", "revokeClient", "eraseSubject", "rotateKeys", "sealNode", "unsealNode"}
 	for _, r := range appliancetest.Routes() {
 		switch r.Operation {
-		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // need an approved export: see package tenantexport
+		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // need an approved export: TestTenantRoutesNeedTheirLeaf
 			continue
 		case "setup", "transferLeadership", "removeMember": // setup is for a node without a tenant
 			continue
 		case "removeStandby": // needs a standby: TestStandbyErases
 			continue
-		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantLife
+		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantRoutesNeedTheirLeaf
 			continue
 		case "setTenantKey", "removeTenantKey": // need an HSM; see TestTenantKey
 			continue

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -189,6 +191,25 @@ func TestRetentionCheckGoesOnInTicks(t *testing.T) {
 		}
 		w.do(w.erase("sub_1029"))
 	}
+}
+
+func TestTombstoneKeepsNoSettings(t *testing.T) {
+	w := hosted(t)
+	w.ok(w.setTokenIssuer("cli_a", "api"))
+	hsmKey := &command.HSMKey{Label: "bank", Secret: []byte("encrypted"), SubjectsNs: 1}
+	w.ok(w.command(command.Type_SET_TENANT_KEY, "ten_a", &command.SetTenantKey{Key: []byte("two"), Before: []byte("wrapped"), HsmKey: hsmKey}))
+	w.ok(w.suspend("ten_a", false))
+	w.ok(w.requestDeletion())
+	w.ok(w.approveRequest())
+	w.view(func(v *state.View) {
+		got, err := v.TenantRecord("ten_a")
+		must(t, err)
+		if !proto.Equal(got, &command.Tenant{Id: got.Id, Name: got.Name, CreatedNs: got.CreatedNs, SuspendedNs: got.SuspendedNs, Deletion: got.Deletion}) {
+			t.Errorf("the tombstone is %v", got)
+		}
+	})
+	issuer := &command.TokenIssuer{Issuer: "https://login.test", Audience: "api"}
+	w.ok(w.command(command.Type_SET_TOKEN_ISSUER, "ten_b", &command.SetTokenIssuer{Issuer: issuer})) // it is free again
 }
 
 func TestDeletedTenantIsPurgedAndItsKeysDestroyed(t *testing.T) {
