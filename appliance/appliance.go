@@ -350,7 +350,13 @@ func (n *Node) finishOpen(ctx context.Context) error {
 	if err := n.openAPI(); err != nil {
 		return err
 	}
+	wasSealed := n.seal.Sealed()
 	n.unsealAtStart(ctx)
+	if wasSealed { // a sealed node cannot verify a fence
+		if err := n.fences.Check(ctx); err != nil {
+			return err
+		}
+	}
 	n.open.Store(true)
 	n.replica.Wake() // fetch what the node missed while it was down
 	return nil

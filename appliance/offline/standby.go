@@ -115,6 +115,9 @@ func (s *Standby) openDir(ctx context.Context) (err error) {
 	if s.lock, err = disk.Lock(filepath.Join(s.Data, "lock")); err != nil {
 		return err
 	}
+	if err := removeIfExists(filepath.Join(s.Data, nextStateFile)); err != nil { // no erasure would reach what a crash has left
+		return err
+	}
 	if err := datadir.Harden(); err != nil { // must run before any key is in memory
 		return err
 	}

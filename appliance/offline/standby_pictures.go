@@ -112,8 +112,8 @@ func (s *Standby) scanPictures(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	lacking := 0
-	if err := s.forEachLackingBatch(ctx, func(names []string) error { lacking += len(names); return nil }); err != nil {
+	lacking, err := s.countLacking(ctx)
+	if err != nil {
 		return err
 	}
 	p.locked(func() { p.backlog, p.counted = lacking, true })
@@ -128,6 +128,27 @@ func (s *Standby) scanPictures(ctx context.Context) error {
 		p.locked(func() { p.backlog = 0 })
 	}
 	return err
+}
+
+// countPictures reports the pictures that a promoted standby lacks. Without a backup they may be lost, so then
+// it takes the time to look at each one.
+func (s *Standby) countPictures(ctx context.Context, out *RestoreResult) error {
+	p := &s.pictures
+	p.locked(func() { out.Pictures, out.MissingPictures = p.backlog+len(p.changed), len(p.absent) })
+	if out.ReadOnly != "" {
+		lacking, err := s.countLacking(ctx)
+		if err != nil {
+			return err
+		}
+		out.MissingPictures = min(out.MissingPictures, lacking)
+		out.Pictures = lacking - out.MissingPictures
+	}
+	return s.state.View(func(v *state.View) error { n, err := v.TieredPictures(); out.Tiered = int(n); return err })
+}
+
+func (s *Standby) countLacking(ctx context.Context) (n int, err error) {
+	err = s.forEachLackingBatch(ctx, func(names []string) error { n += len(names); return nil })
+	return n, err
 }
 
 func (s *Standby) forEachLackingBatch(ctx context.Context, do func(names []string) error) error {

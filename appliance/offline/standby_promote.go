@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -136,9 +135,14 @@ func (s *Standby) decidePromotion(ctx context.Context, opts PromoteOptions) (*pr
 	return p, ctx.Err()
 }
 
-// checkBackupWritable also checks that the archive is there: a folder that is not mounted may be writable too.
+// checkArchivePresent comes before each write, because a folder that is not mounted may be writable too.
+func (s *Standby) checkArchivePresent(ctx context.Context) error {
+	_, err := backup.Open(ctx, s.backup.data, s.source.ArchiveKey)
+	return err
+}
+
 func (s *Standby) checkBackupWritable(ctx context.Context) error {
-	if _, err := backup.Open(ctx, s.backup.data, s.source.ArchiveKey); err != nil {
+	if err := s.checkArchivePresent(ctx); err != nil {
 		return err
 	}
 	return s.backup.checkWritable(ctx)
@@ -188,52 +192,6 @@ func (s *Standby) checkActivePack(ctx context.Context, opts PromoteOptions) erro
 	return nil
 }
 
-// writeFence leaves the signed fence in both targets, because the old site may reach only one of them. The data
-// target decides between two standbys.
-func (s *Standby) writeFence(ctx context.Context, p *promotion) error {
-	signed, err := p.Fence.Sign(s.keys)
-	if err != nil {
-		return err
-	}
-	if p.Detached == "" {
-		if err := s.claimFence(ctx, p, signed); err != nil {
-			return err
-		}
-	}
-	err = backup.ReplaceFence(ctx, s.backup.ring, p.Fence.Epoch, signed)
-	if err != nil {
-		s.Log.Warn("the fence could not be written to the folder of the keys", "error", err)
-	}
-	p.Fenced = p.Detached == "" || err == nil
-	return nil
-}
-
-// claimFence replaces only a forged fence, or one that an interrupted promotion of this standby has left.
-func (s *Standby) claimFence(ctx context.Context, p *promotion, signed []byte) error {
-	checkNoRival := func() error {
-		other, _, err := backup.FindFence(ctx, s.backup.data, p.Fence.Cluster, p.Branch, s.keys)
-		if other != nil && other.Standby != p.Fence.Standby {
-			return fmt.Errorf("the standby %s was promoted first, at %s: use that site, which this standby will follow", other.Standby,
-				other.At.Format(time.RFC3339))
-		}
-		return ignoreError(err, backup.ErrFence)
-	}
-	if err := checkNoRival(); err != nil {
-		return err
-	}
-	err := backup.PutFence(ctx, s.backup.data, p.Fence.Epoch, signed)
-	if errors.Is(err, fs.ErrExist) {
-		if err := checkNoRival(); err != nil {
-			return err
-		}
-		err = backup.ReplaceFence(ctx, s.backup.data, p.Fence.Epoch, signed)
-	}
-	if err != nil {
-		return fmt.Errorf("the fence could not be written, so the standby was not promoted: %w", err)
-	}
-	return nil
-}
-
 // completePromotion makes a node's directory of the standby's. It can be repeated after a crash at any point.
 func (s *Standby) completePromotion(ctx context.Context) (*PromotionResult, error) {
 	s.stopBackground()
@@ -249,9 +207,9 @@ func (s *Standby) completePromotion(ctx context.Context) (*PromotionResult, erro
 			out.ReadOnly = err.Error()
 		}
 	}
-	s.pictures.locked(func() {
-		out.Pictures, out.MissingPictures = s.pictures.backlog+len(s.pictures.changed), len(s.pictures.absent)
-	})
+	if err := s.countPictures(ctx, &out.RestoreResult); err != nil { // no reason to leave both sites stopped
+		s.Log.Warn("the pictures that the standby lacks could not be counted", "error", err)
+	}
 	r := &RestoreOptions{Data: s.Data, SealFile: s.file.SealFile, promotion: p,
 		Approved: []string{p.Fence.Approvals[0].Client, p.Fence.Approvals[1].Client}}
 	s.backup.branch = p.Branch

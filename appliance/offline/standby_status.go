@@ -83,15 +83,25 @@ func (s *Standby) notePosition() error {
 	return nil
 }
 
-// notePulse records the heartbeats, and reports whether one has changed.
+// notePulse records the heartbeats, and reports whether one is new. Heartbeats that vanish with an unmounted
+// folder, and come back with it, are no sign of life.
 func (s *Standby) notePulse(pulse map[string]string) (changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := &s.progress
-	if changed = p.pulse != nil && !maps.Equal(p.pulse, pulse); changed {
+	if p.pulse == nil {
+		if len(pulse) > 0 { // silence counts from the first reading, however late that is
+			p.pulse, p.activeAt = pulse, s.Now()
+		}
+		return false
+	}
+	for node, beat := range pulse {
+		changed = changed || p.pulse[node] != beat
+	}
+	if changed {
 		p.activeAt, p.heartbeatAt = s.Now(), s.Now()
 	}
-	p.pulse = pulse
+	maps.Copy(p.pulse, pulse)
 	return changed
 }
 
@@ -150,6 +160,9 @@ func (s *Standby) Status() (*StandbyStatus, error) {
 func (s *Standby) runReports(ctx context.Context) {
 	for alive := pause(ctx, s.Every); alive; alive = pause(ctx, reportRounds*s.Every) {
 		status, err := s.Status()
+		if err == nil {
+			err = s.checkArchivePresent(ctx)
+		}
 		if err == nil {
 			err = s.backup.archive.PutStandbyReport(ctx, &status.StandbyReport)
 		}

@@ -142,16 +142,16 @@ func (v *View) CheckFourEyes(first, second *command.Client, ns int64) (Refusal, 
 }
 
 // LastRestoredEpoch returns the newest epoch that a restore or a promotion has begun, or 1. A quorum recovery
-// does not count, because it continues the same site.
+// does not count, because it continues the same site. An epoch whose first event cannot be read counts, so that a
+// damaged audit log does not hide a later fence.
 func (s *State) LastRestoredEpoch() (uint64, error) {
 	var epoch uint64
 	if err := s.View(func(v *View) error { epoch = v.Epoch(); return nil }); err != nil {
 		return 0, err
 	}
 	for ; epoch > 1; epoch-- {
-		first, err := s.loadFirstEvent(epoch)
-		if err != nil || first.Reason != QuorumLost {
-			return epoch, err
+		if first, err := s.loadFirstEvent(epoch); err != nil || first.Reason != QuorumLost {
+			return epoch, nil
 		}
 	}
 	return 1, nil

@@ -148,12 +148,20 @@ func describePromotion(r *offline.PromotionResult) string {
 	}
 	if r.ReadOnly != "" {
 		say("THE CLUSTER STARTS WITHOUT A BACKUP (%s). Run 'gatehouse backup enable' with new folders.", cli.OneLine(r.ReadOnly))
-	} else if r.Pictures > 0 {
+	}
+	switch {
+	case r.Pictures > 0 && r.ReadOnly != "":
+		say("LOST, unless the backup comes back: %s that the standby had not fetched.", cli.Plural(r.Pictures, "picture"))
+	case r.Pictures > 0:
 		say("The node fetches %s from the backup, requested ones first.", cli.Plural(r.Pictures, "more picture"))
+	}
+	if r.Tiered > 0 {
+		say("Only the storage tier and the backup have %s. 'gatehouse tier status' shows whether this site reaches the tier.",
+			cli.Plural(r.Tiered, "older picture"))
 	}
 	if r.OtherBackup != "" {
 		say("The other backup, %s, was not taken over. To continue it, run 'gatehouse backup enable --second'.", r.OtherBackup)
 	}
-	say("Next: send clients here, repeat the erasures after that time, and add nodes ('gatehouse cluster invite').")
+	say("Next: send clients here, repeat the holds, revocations and erasures after that time, and add nodes ('gatehouse cluster invite').")
 	return w.String()
 }
