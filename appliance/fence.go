@@ -53,7 +53,10 @@ func (n *Node) stopIfFenced(cause error) error {
 	work, err := offline.FindLostWork(context.Background(), n.state, f.Index)
 	if err == nil {
 		work.Fence = f
-		err = errors.Join(n.raft.ForEachEntry(work.Last+1, n.raft.Status().Index, work.AddUnapplied), work.Write(n.Data), n.state.Commit())
+		if unread := n.raft.ForEachEntry(work.Last+1, n.raft.Status().Index, work.AddUnapplied); unread != nil {
+			work.Incomplete = unread.Error()
+		}
+		err = errors.Join(work.Write(n.Data), n.state.Commit())
 	}
 	if err = errors.Join(marked, err); err != nil {
 		n.Log.Error("the fence or the list of lost work could not be saved completely", "error", err)

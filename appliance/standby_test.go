@@ -426,15 +426,18 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	s.start(t)
 	s.awaitAll(t, n)
 
-	// It starts, and can be promoted, with the backup lost too.
+	// It starts, and can be promoted, with the backup lost too. The empty mount points are no place for a fence.
 	s.stop()
 	rename(t, mounts, mounts+".cut")
+	if err := errors.Join(os.MkdirAll(own.Target, 0o700), os.MkdirAll(own.Keys, 0o700)); err != nil {
+		t.Fatal(err)
+	}
 	s.start(t)
 	s.approve(t, backup.OldSiteStopped, people[:]...)
 	s.refuses(t, offline.PromoteOptions{}, "--without-backup")
 	promoted, r := s.promote(t, offline.PromoteOptions{WithoutBackup: true}, n)
-	if r.Fenced || r.ReadOnly == "" {
-		t.Errorf("%+v", r)
+	if written := files(t, mounts); r.Fenced || r.ReadOnly == "" || r.Pictures != 0 || !r.LastHeartbeat.IsZero() || len(written) > 0 {
+		t.Errorf("%+v, files %v", r, written)
 	}
 	promoted.At(op).Do(t, "POST", "/v1/sessions/"+kept+"/submit?wait=30s", nil).Want(t, 200) // it has the pictures itself
 	late := op.Create(t)
@@ -442,7 +445,7 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	work, err := offline.ReadLostWork(t.Context(), n.Data, r.Index)
-	if err != nil || !slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == late }) {
+	if err != nil || work.Incomplete != "" || !slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == late }) {
 		t.Errorf("%+v, %v", work, err)
 	}
 }

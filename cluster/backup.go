@@ -36,6 +36,16 @@ func (n *Node) ForEachEntry(from, to uint64, do func(state.Entry) error) error {
 	return nil
 }
 
+// ForEachUnapplied calls do for each command that a stopped node has in its log, but not in its state. They may
+// not have been committed. Errors: ErrHistory, ErrRecovered.
+func ForEachUnapplied(c Config, do func(state.Entry) error) error {
+	s, err := openOffline(c)
+	if err != nil {
+		return err
+	}
+	return errors.Join(s.ForEachEntry(s.History.Applied+1, s.History.Index, do), s.store.Close())
+}
+
 // Restore creates a new Raft log for a state restored from a backup, after applying the given commands. This
 // node becomes the only voter. No Raft files may exist yet.
 func Restore(c Config, commands func(*state.State) ([]*command.Command, error)) error {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
@@ -31,6 +33,8 @@ type LostWork struct {
 	// Last is the node's last entry. Of several nodes' lists, the one with the highest is complete.
 	Last  uint64     `json:"last_index"`
 	Items []WorkItem `json:"items"`
+	// Incomplete says why the end of the node's log could not be read.
+	Incomplete string `json:"incomplete,omitempty"`
 }
 
 // WorkItem is one audit event of lost work.
@@ -51,18 +55,27 @@ type WorkItem struct {
 func isWork(a audit.Action) bool {
 	group, _, _ := strings.Cut(string(a), ".")
 	return !slices.Contains([]string{"access", "audit", "auth", "authz", "backup", "command", "document", "duplicate", "evidence", "face", "gallery",
-		"key", "liveness", "log", "node", "seal", "template"}, group) && a != audit.ModelLoad
+		"key", "liveness", "log", "node", "seal", "template"}, group) && a != audit.ModelLoad && (group != "tier" || a == audit.TierChange)
 }
 
 // FindLostWork lists the events of a state's audit logs that entries after index have caused.
 func FindLostWork(ctx context.Context, s *state.State, after uint64) (*LostWork, error) {
 	var logs []string
 	w := &LostWork{After: after, Items: []WorkItem{}}
-	if err := s.View(func(v *state.View) (err error) { w.Last = v.Index(); logs, err = v.AllLogs(); return err }); err != nil {
+	var founded *command.Found
+	err := s.View(func(v *state.View) (err error) {
+		if founded, err = v.BootstrapRecord(); err != nil {
+			return err
+		}
+		w.Last = v.Index()
+		logs, err = v.AllLogs()
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	for _, name := range logs {
-		if err := w.addLog(ctx, s.Log(name), name); err != nil {
+		if err := w.addLog(ctx, s.Log(name), name, founded.Cluster); err != nil {
 			return nil, fmt.Errorf("audit log %s: %w", name, err)
 		}
 	}
@@ -70,7 +83,7 @@ func FindLostWork(ctx context.Context, s *state.State, after uint64) (*LostWork,
 	return w, nil
 }
 
-func (w *LostWork) addLog(ctx context.Context, log *state.Log, name string) error {
+func (w *LostWork) addLog(ctx context.Context, log *state.Log, name, ownCluster string) error {
 	tenant, _, _ := strings.Cut(name, "/")
 	if tenant == audit.System {
 		tenant = ""
@@ -78,6 +91,9 @@ func (w *LostWork) addLog(ctx context.Context, log *state.Log, name string) erro
 	head, err := log.Head()
 	if err != nil {
 		return err
+	}
+	if of, _, _, _ := audit.ParseOrigin(head.Origin); of != ownCluster { // an imported log has another cluster's indexes
+		return nil
 	}
 	from := sort.Search(int(head.Size), func(seq int) bool {
 		b, failed := log.Leaf(int64(seq))
@@ -145,7 +161,7 @@ func ReadFence(dir string) (*backup.Fence, error) {
 }
 
 // ReadLostWork returns the list that a fenced node has written. If after is not zero, or the node was killed
-// before it had written the list, the list is made from the stopped node's state.
+// before it had written the list, the list is made from the stopped node's state and log.
 func ReadLostWork(ctx context.Context, dir string, after uint64) (_ *LostWork, err error) {
 	if b, err := os.ReadFile(filepath.Join(dir, LostWorkFile)); err == nil && after == 0 {
 		w := &LostWork{}
@@ -153,7 +169,7 @@ func ReadLostWork(ctx context.Context, dir string, after uint64) (_ *LostWork, e
 			return w, nil
 		}
 	}
-	_, dir, done, err := openStoppedNode(dir)
+	node, dir, done, err := openStoppedNode(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -174,8 +190,14 @@ func ReadLostWork(ctx context.Context, dir string, after uint64) (_ *LostWork, e
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	w, err := FindLostWork(ctx, s, after)
-	if err == nil {
-		w.Fence = fence
+	if err != nil {
+		return nil, err
 	}
-	return w, err
+	w.Fence = fence
+	// After a crash, only the log has the last entries that were acknowledged.
+	c := cluster.Config{Dir: filepath.Join(dir, "raft"), Cluster: node.Cluster, ID: node.Node, State: s, Log: slog.New(slog.DiscardHandler)}
+	if err := cluster.ForEachUnapplied(c, w.AddUnapplied); err != nil {
+		w.Incomplete = err.Error()
+	}
+	return w, nil
 }

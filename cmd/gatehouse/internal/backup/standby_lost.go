@@ -27,7 +27,8 @@ a request whose outcome the node never learned.
 A node that has seen the fence knows where the list begins. For any other node, give
 --after with the entry that the promotion printed.
 
---erasures prints only the IDs of the erased subjects, one on each line.
+--erasures prints only the IDs of the erased subjects, one on each line. Repeat the legal
+holds before you erase them: the old site may have refused an unconfirmed erasure.
 
 Example:
   gatehouse standby lost --data /var/lib/gatehouse
@@ -44,6 +45,9 @@ Example:
 				work, err := offline.ReadLostWork(ctx, *dir, *after)
 				if err != nil {
 					return c.FailWithNodeCode(err)
+				}
+				if work.Incomplete != "" {
+					c.Warn("the node's last entries may be missing from the list: " + cli.OneLine(work.Incomplete))
 				}
 				if *tenant != "" {
 					work.Items = slices.DeleteFunc(work.Items, func(item offline.WorkItem) bool { return item.Tenant != *tenant })
@@ -84,7 +88,7 @@ func describeLostWork(work *offline.LostWork) string {
 	table.Flush()
 	fmt.Fprintf(&w, "The new site lacks %s of entries %d to %d.\n", cli.Plural(len(work.Items), "event"), work.After+1, work.Last)
 	if n := len(work.Erasures()); n > 0 {
-		fmt.Fprintf(&w, "Repeat %s there: --erasures prints the subjects.\n", cli.Plural(n, "erasure"))
+		fmt.Fprintf(&w, "Repeat the legal holds there, and then %s: --erasures prints the subjects.\n", cli.Plural(n, "erasure"))
 	}
 	return w.String()
 }

@@ -1,0 +1,77 @@
+package appliance_test
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/offline"
+	"gatehouse/store/backup"
+	"gatehouse/store/disk"
+	"gatehouse/store/keys/hsm/hsmtest"
+)
+
+// One standby reaches only the folder of the keys. Its fence there keeps the other standby from being promoted, and
+// stops an old node that can verify it only after its HSM has unsealed it.
+func TestFenceInTheKeysFolderAlone(t *testing.T) {
+	token := hsmtest.New(t)
+	n, people := withApprovers(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
+	own, _ := linked(t, n.from)
+	noHSM := func(c *appliance.Config) { c.HSM = appliance.Config{}.HSM }
+	first, second := newSite(t, &saved{Node: n.Node, from: own}, noHSM), newSite(t, n, noHSM)
+	replaceKeyFile(t, n.Node)
+	first.awaitAll(t, n)
+	second.awaitAll(t, n)
+	if err := n.End(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Remove(own.Target); err != nil {
+		t.Fatal(err)
+	}
+	first.approve(t, backup.OldSiteIsolated, people[:]...)
+	if r, err := first.Promote(t.Context(), offline.PromoteOptions{WithoutBackup: true}); err != nil || !r.Fenced || r.ReadOnly == "" {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	second.approve(t, backup.OldSiteIsolated, people[:]...)
+	second.refuses(t, offline.PromoteOptions{}, "was promoted first")
+
+	old, err := appliance.New(n.Configuration())
+	if err == nil {
+		err = old.Open(t.Context())
+	}
+	if appliance.ExitCode(err) != appliance.ExitFenced {
+		t.Errorf("the old node started: %v", err)
+	}
+}
+
+// A node that crashes has acknowledged entries that are in its log, but not in its state's file.
+func TestLostWorkOfACrashedNode(t *testing.T) {
+	n := backedUp(t)
+	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
+	subject, after := subjectOf(t, op, op.Create(t)), n.in.Applied()
+	file, earlier := filepath.Join(n.Data, "state.db"), filepath.Join(t.TempDir(), "state.db")
+	n.Restart(t, func() {
+		if err := disk.CopyFile(file, earlier, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	})
+	session := op.Create(t)
+	office.Do(t, "DELETE", "/v1/subjects/"+subject+"?reason=legal", nil).Want(t, 200)
+	if err := n.End(); err != nil {
+		t.Fatal(err)
+	}
+	rename(t, earlier, file)
+
+	work, err := offline.ReadLostWork(t.Context(), n.Data, after)
+	if err != nil {
+		t.Fatal(err)
+	}
+	listed := slices.ContainsFunc(work.Items, func(i offline.WorkItem) bool { return i.Object == session && i.Tenant == n.Home.ID && i.Unconfirmed })
+	if e := work.Erasures(); !listed || len(e) != 1 || e[0].Subject != subject || work.Incomplete != "" {
+		t.Errorf("%+v", work)
+	}
+}
