@@ -19,7 +19,7 @@ import (
 )
 
 // UnfinishedImport is the id of the tenant whose import Prepare leaves unfinished.
-const UnfinishedImport = "ten_01J9ZQ3V7K8M2N4P6R8T0V2X4Z"
+const UnfinishedImport = "ten_06c2t0e6o1qk5f3b2a1s9d8f7g"
 
 // EmptyExport returns the decrypted export of a tenant that has one client and nothing else, and is named after its id.
 func EmptyExport(t testing.TB, tenant string) *Body {

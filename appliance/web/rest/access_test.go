@@ -159,7 +159,7 @@ func TestOtherTenant(t *testing.T) {
 	tried := 0
 	for _, r := range appliancetest.Routes() {
 		if !strings.Contains(r.Path, "{") || r.Operation == "removeSlot" || r.Operation == "getAuditProof" ||
-			strings.HasPrefix(r.Path, "/v1/tenant-imports/") ||
+			strings.HasPrefix(r.Path, "/v1/tenant-imports/") || r.Operation == "removeStandby" ||
 			strings.Contains(r.Path, "{member}") || strings.HasPrefix(r.Path, "/v1/tenants/") {
 			continue // no object of a tenant; a log is always the caller's own
 		}
@@ -195,7 +195,7 @@ func TestOtherTenant(t *testing.T) {
 	stranger.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"x","roles":["platform_admin"]}`)).Refused(t, "forbidden")
 }
 
-// A sealed node serves only liveness, seal status, unseal, its certificate's pins and the support routes.
+// A sealed node serves only liveness, seal status, unseal, the reset of HSM logins, its certificate's pins and the support routes.
 func TestSealed(t *testing.T) {
 	n := shared.Node(t)
 	all := n.Home.NewKey(t, access.Roles()...)
@@ -206,8 +206,8 @@ func TestSealed(t *testing.T) {
 		}
 		path, body, headers := appliancetest.Example(t, r, appliancetest.UnknownIDs())
 		a := all.Do(t, r.Method, path, body, headers...)
-		if open := slices.Contains([]string{"livez", "getSealStatus", "getSupport", "getCapturePins"}, r.Operation); open != (a.Status == 200) ||
-			!open && a.Problem(t) != "sealed" {
+		open := slices.Contains([]string{"livez", "getSealStatus", "getSupport", "getCapturePins", "resetHSMLogins"}, r.Operation)
+		if open != (a.Status == 200) || !open && a.Problem(t) != "sealed" {
 			t.Errorf("%s: %d %.300s", r.Operation, a.Status, a.Body)
 		}
 	}
