@@ -145,6 +145,7 @@ func TestTenantMoves(t *testing.T) {
 
 	damaged := &appliancetest.Body{Kind: file.Kind, Bytes: bytes.Replace(file.Bytes, []byte(`"session.create"`), []byte(`"session.submit"`), 1)}
 	admin.Do(t, "PUT", at, damaged).Refused(t, "not-an-export")
+	admin.Do(t, "PUT", "/v1/tenant-imports/ten_short", appliancetest.EmptyExport(t, "ten_short")).Refused(t, "not-an-export")
 	wantImports(t, admin, 0)
 	admin.CutImport(t, m.id, file)
 	wantImports(t, admin, 1)

@@ -5,6 +5,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+
+	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -28,6 +31,17 @@ func importedLogCluster(row string) string {
 func isImportedLog(row string) bool {
 	_, _, ok := parseLogRowName(row)
 	return ok && importedLogCluster(row) != ""
+}
+
+// IsKeyOfLog reports whether vkey is a public key that can sign this log and no other. Foreign keys end up in the
+// auditors' policy, where a key with another name would be trusted for that log, which may be one of this cluster's.
+func IsKeyOfLog(vkey, origin string) bool {
+	v, err := note.NewVerifier(vkey)
+	return err == nil && v.Name() == origin && !strings.ContainsFunc(vkey, unicode.IsSpace) // base64 skips line breaks
+}
+
+func hasKeyOfOtherLog(l *command.ImportedLog) bool {
+	return slices.ContainsFunc(l.Keys, func(vkey string) bool { return !IsKeyOfLog(vkey, l.Origin) })
 }
 
 // importedLogNames returns the names of the logs that a tenant has brought along, the oldest first.

@@ -176,7 +176,7 @@ func (a *applier) importRows(p *command.ImportRows) error {
 
 func (a *applier) putImportedRow(t table, k, v []byte) error {
 	switch {
-	case t == credentials && a.get(t, k) != nil, (t == clients || t == users) && a.isPrincipalTaken(t, splitKey(k, 2)[1]):
+	case t == credentials && a.get(t, k) != nil, a.isIDTaken(t, k):
 		return refuse(CredentialTaken)
 	case a.get(t, k) != nil:
 		return refuse(Exists)
@@ -190,9 +190,21 @@ func (a *applier) putImportedRow(t table, k, v []byte) error {
 	return nil
 }
 
-// isPrincipalTaken reports whether another tenant has a client or user with this id. Idempotency records are keyed by
-// the id alone, so a namesake could read the other's responses.
-func (a *applier) isPrincipalTaken(t table, id string) (taken bool) {
+// isIDTaken reports whether a row has an id that must be unique in the cluster, and is in use. Idempotency records are
+// keyed by the id of a client or user alone, and the leader's delivery queues by that of a webhook, so a namesake could
+// read the other's responses or stop its events.
+func (a *applier) isIDTaken(t table, k []byte) bool {
+	switch id := splitKey(k, 2)[1]; t {
+	case clients, users:
+		return a.anyTenantHas(clients, id) || a.anyTenantHas(users, id)
+	case webhooks:
+		return a.anyTenantHas(webhooks, id)
+	}
+	return false
+}
+
+// anyTenantHas looks at one row for each tenant that has rows in the table.
+func (a *applier) anyTenantHas(t table, id string) (taken bool) {
 	for from, more := []byte(nil), true; more && !taken; {
 		more = false
 		a.tableReader.scan(t, nil, from, func(k, _ []byte) bool {
@@ -227,7 +239,8 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 	}
 	from := t.Imported
 	if len(t.Key) == 0 || !isValidTestKind(t.Test) || t.Name != is.Name || t.Deletion != nil || len(t.Requests)+len(t.Exports) > 0 ||
-		from == nil || len(from.Logs) > MaxImportedLogs || !bytes.Equal(is.Digest, p.Digest) {
+		t.HsmKey != nil || from == nil || len(from.Logs) > MaxImportedLogs || slices.ContainsFunc(from.Logs, hasKeyOfOtherLog) ||
+		!bytes.Equal(is.Digest, p.Digest) {
 		return refuse(Malformed)
 	}
 	if err := a.checkImportable(t.Id, t.Name); err != nil {

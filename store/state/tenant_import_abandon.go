@@ -2,7 +2,9 @@ package state
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"time"
 
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -100,7 +102,19 @@ func (h *restoreMerger) dropImports(newest *State) error {
 		}
 	}
 	h.newestRows = newest.rows
-	return nil
+	return h.reportLaterImports()
+}
+
+// reportLaterImports warns of the tenants that the restore empties. Their rows in tenants stay for the audit logs, so
+// their exports would be refused.
+func (h *restoreMerger) reportLaterImports() error {
+	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
+		if now.Imported != nil && now.Deletion == nil && h.rows.get(tenants, k) == nil {
+			h.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data is gone, and this cluster "+
+				"cannot import it again. To keep the data, restore to a time after %s.", time.Unix(0, now.Imported.AtNs).UTC().Format(time.RFC3339Nano)))
+		}
+		return nil
+	})
 }
 
 // findImports notes the unfinished imports for isBeingImported, and checks that none has the id of a tenant.

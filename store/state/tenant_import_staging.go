@@ -147,11 +147,17 @@ func (g *Staging) setTenant(k, v []byte) error {
 				l.Checkpoint, l.Keys = earlier.Checkpoint, earlier.Keys
 			}
 		}
+		if hasKeyOfOtherLog(l) {
+			return notImportable("audit log %s lists a public key that is not its own", l.Origin)
+		}
 	}
 	t.Key, t.SuspendedNs, t.Requests, t.Exports, t.Imported = nil, 0, nil, nil, &command.TenantOrigin{Logs: g.Logs}
 	t.HsmKey = nil // the exported keys need no HSM
 	if err := checkImportedMessage(g.Tenant, t.ProtoReflect()); err != nil {
 		return notImportable("the tenant's row is refused because %v", err)
+	}
+	if proto.Size(t) > maxImportBatch { // FINISH_IMPORT carries it, and would fail only after the whole upload
+		return notImportable("the tenant's row is refused because it is too long")
 	}
 	g.tenant = t
 	return nil

@@ -3,14 +3,18 @@ package state_test
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"golang.org/x/mod/sumdb/note"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
@@ -204,9 +208,67 @@ func TestImportTakesNothingFromOtherTenants(t *testing.T) {
 	}
 }
 
+func TestImportTakesNoIDOfAnotherTenant(t *testing.T) {
+	w := target(t)
+	hook := &command.Webhook{Id: "whk_1", Tenant: "ten_b", Url: "https://branch.test/hook", Secrets: []*command.Secret{{Sealed: []byte("sealed")}}}
+	w.ok(w.command(command.Type_ADD_WEBHOOK, "ten_b", &command.AddWebhook{Webhook: hook}))
+	w.ok(w.beginImport("file"))
+	for table, id := range map[string]string{"webhooks": hook.Id, "users": "cli_platform"} {
+		rows := []*command.ImportedRow{{Table: table, Key: []byte("ten_a\x00" + id)}}
+		p := &command.ImportRows{Tenant: "ten_a", Attempt: w.unfinished().Attempt, Rows: rows}
+		w.wantRefusal(w.command(command.Type_IMPORT_ROWS, "", p), state.CredentialTaken)
+	}
+}
+
+func TestImportLeavesTheHSMKeyBehind(t *testing.T) {
+	x, w, own := source(t).export(), target(t), &command.Tenant{}
+	protection := &command.HSMKey{Label: "bank", Secret: []byte("encrypted"), SinceNs: start}
+	x.change(t, "tenants", own, func(*command.ImportedRow) { own.HsmKey = protection })
+	g, err := x.stage(t, "clu_b")
+	must(t, err)
+	w.importRows(g)
+	p := g.Finish(w.unfinished(), []byte("wrapped"))
+	p.Tenant.HsmKey = protection
+	w.wantRefusal(w.command(command.Type_FINISH_IMPORT, "", p), state.Malformed)
+	w.ok(w.command(command.Type_FINISH_IMPORT, "", g.Finish(w.unfinished(), []byte("wrapped"))))
+}
+
+func TestRestoreToBeforeTheEndOfAnImport(t *testing.T) {
+	x := source(t).export()
+	for _, during := range []bool{false, true} {
+		w := target(t)
+		g, err := x.stage(t, "clu_b")
+		must(t, err)
+		if during {
+			w.importRows(g)
+		}
+		must(t, w.s.Commit())
+		b, err := os.ReadFile(w.s.Path())
+		backup := filepath.Join(t.TempDir(), "state.db")
+		must(t, errors.Join(err, os.WriteFile(backup, b, 0o600)))
+		w.importTenant(x)
+		then, err := state.Open(backup, false)
+		must(t, err)
+		t.Cleanup(func() { then.Close() })
+		report := inherit(t, then, w.s)
+		if !slices.ContainsFunc(report, func(n state.RestoreNote) bool {
+			return n.Tenant == "ten_a" && strings.Contains(n.Text, "imported later")
+		}) {
+			t.Errorf("no warning: %v", report)
+		}
+		if findings, err := then.Check(t.Context(), nil, nil); err != nil || len(findings) > 0 {
+			t.Error(findings, err)
+		}
+	}
+}
+
 func TestStagingRefusesBadRows(t *testing.T) {
 	from := source(t)
-	s := &command.Session{}
+	s, own := &command.Session{}, &command.Tenant{}
+	_, targetKey, err := note.GenerateKey(rand.Reader, "clu_b/ten_a/e1")
+	must(t, err)
+	_, sourceKey, err := note.GenerateKey(rand.Reader, "clu_a/ten_a/e1")
+	must(t, err)
 	for want, spoil := range map[string]func(x *exported){
 		"cannot be decoded": func(x *exported) {
 			x.change(t, "sessions", nil, func(r *command.ImportedRow) { r.Value = []byte{0xff} })
@@ -216,11 +278,21 @@ func TestStagingRefusesBadRows(t *testing.T) {
 				r.Value = append(protowire.AppendTag(r.Value, 999, protowire.VarintType), 1)
 			})
 		},
-		"no cluster has reached": func(x *exported) { x.change(t, "sessions", s, func(*command.ImportedRow) { s.Revision = 1 << 60 }) },
-		"subject is missing":     func(x *exported) { x.change(t, "sessions", s, func(*command.ImportedRow) { s.Subject = "sub_none" }) },
-		"no creation event":      func(x *exported) { x.leaves = nil },
-		"cannot be read":         func(x *exported) { x.leaves[0][0] = []byte("{}") },
-		"table \"future\"":       func(x *exported) { x.rows[1].Table = "future" },
+		"no cluster has reached":  func(x *exported) { x.change(t, "sessions", s, func(*command.ImportedRow) { s.Revision = 1 << 60 }) },
+		"subject is missing":      func(x *exported) { x.change(t, "sessions", s, func(*command.ImportedRow) { s.Subject = "sub_none" }) },
+		"no creation event":       func(x *exported) { x.leaves = nil },
+		"cannot be read":          func(x *exported) { x.leaves[0][0] = []byte("{}") },
+		"table \"future\"":        func(x *exported) { x.rows[1].Table = "future" },
+		"key that is not its own": func(x *exported) { x.logs[0].Keys = []string{sourceKey, targetKey} },
+		"lists a public key": func(x *exported) {
+			earlier := &command.ImportedLog{Origin: x.logs[0].Origin, Keys: []string{sourceKey + "\n"}}
+			x.change(t, "tenants", own, func(*command.ImportedRow) {
+				own.Imported = &command.TenantOrigin{Logs: []*command.ImportedLog{earlier}}
+			})
+		},
+		"too long": func(x *exported) {
+			x.change(t, "tenants", own, func(*command.ImportedRow) { own.Name = strings.Repeat("n", command.MaxSize) })
+		},
 		"in this cluster before": func(x *exported) { x.logs[0].Origin = "clu_b/ten_a/e1" },
 	} {
 		x := from.export()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"maps"
 	"strings"
 
 	"golang.org/x/mod/sumdb/note"
@@ -88,6 +89,9 @@ func (l *Service) pinImportedLogs(ctx context.Context, tenant string, p *policyL
 		if err != nil {
 			return damagedError(err, h.Origin)
 		}
+		maps.DeleteFunc(ended, func(key string, size int64) bool { // the events are foreign input
+			return !state.IsKeyOfLog(key, h.Origin) || size < 0 || size > h.Size
+		})
 		for _, key := range one.Keys {
 			if _, retired := ended[key]; !retired {
 				ended[key] = h.Size

@@ -24,6 +24,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 	"gatehouse/store/tenantfile"
@@ -105,6 +106,8 @@ func (s *Service) checkManifest(ctx context.Context, m *tenantfile.Manifest, ten
 	switch {
 	case m.Tenant != tenant:
 		return problem.New(problem.BadValue, "the export holds the tenant %s", m.Tenant).WithField("tenant")
+	case id.Check(id.Tenant, tenant) != nil: // no other route would accept it
+		return problem.New(problem.NotAnExport, "the id of the export's tenant is malformed")
 	case strings.TrimSpace(name) == "" || len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
 		return problem.New(problem.BadValue, "the tenant's name must be one line of at most %d bytes", maxName).WithField("name")
 	case m.CommandVersion > command.Version:

@@ -144,6 +144,11 @@ func (u *upload) sendRows(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// A slower upload of another file may have replaced the erasure keys before the first row. They stay once there are
+	// rows, so this fails unless the subjects' keys can be unwrapped.
+	if err := u.Distributor.ImportTenant(ctx, u.request.Tenant, wrapped); err != nil {
+		return err
+	}
 	e := proposal.Event(u.caller, audit.TenantImport, "tenant", u.request.Tenant)
 	e.Facts, e.ObjectSha256 = map[string]string{"export": u.file.Manifest.ID}, u.file.Summary.Digest[:]
 	return u.propose(ctx, u.caller, command.Type_FINISH_IMPORT, u.staging.Finish(u.attempt, wrapped), e)

@@ -2,7 +2,9 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"encoding/hex"
 	"errors"
 	"flag"
 	"fmt"
@@ -100,48 +102,68 @@ func abandonImport(ctx context.Context, c *cli.Call, args []string) error {
 		func(a *abandoned) string { return "the import of " + cli.OneLine(a.Tenant) + " is abandoned\n" })
 }
 
-// importTenant reads the export twice, to verify it and to send it, because its plaintext must never be stored.
+// importTenant reads the export twice, to verify it and to send it, because its plaintext must never be stored. It opens
+// each file once, so that the identity may come from a pipe, and the export cannot be exchanged between the two passes.
 func importTenant(ctx context.Context, c *cli.Call, args []string, source *exportSource, name string) error {
-	var tenant, signer string
-	err := source.read(ctx, c, args, func(r *tenantfile.Reader) error {
-		if _, err := c.Node.Client(); err != nil { // before a read that may take hours
-			return err
-		}
-		if err := r.Verify(); err != nil {
-			return err
-		}
-		tenant, signer = r.Manifest.Tenant, r.SignedBy[0]
-		return nil
-	})
+	if len(args) != 1 || source.identity == "" {
+		return fmt.Errorf("%w: requires the export's FILE and --identity FILE", cli.ErrUsage)
+	}
+	f, size, err := openRegularFile(args[0])
 	if err != nil {
-		return err
+		return &cli.InputError{File: args[0], Err: err}
 	}
-	if source.signedBy == "" {
-		c.Warn("without --signed-by it is not checked who made the export; it is signed by " + signer)
-	}
+	defer f.Close()
 	identity, err := cli.ReadSmall(source.identity, maxIdentitySize)
 	if err != nil {
 		return err
 	}
 	defer clear(identity)
-	f, err := os.Open(args[0])
-	if err != nil {
-		return &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)}
+	if _, err := c.Node.Client(); err != nil { // before a read that may take hours
+		return err
 	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil || !info.Mode().IsRegular() {
-		return &cli.InputError{File: args[0], Err: errors.New("the export must be a regular file, because it is read twice")}
+	fromStart := func(unit string) io.Reader {
+		return &watchedReader{ctx: ctx, r: io.NewSectionReader(f, 0, size), size: size, show: c.Progress(unit)}
+	}
+	verified, err := source.open(fromStart("MiB"), identity)
+	if err == nil {
+		verified.Secrets.Clear()
+		err = verified.Verify()
+	}
+	if err != nil {
+		return cmp.Or[error](ctx.Err(), &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)})
+	}
+	if strings.TrimSpace(source.signedBy) == "" {
+		c.Warn("without --signed-by it is not checked who made the export; it is signed by " + verified.SignedBy[0])
 	}
 	open := func() io.Reader {
-		file := &watchedReader{ctx: ctx, r: io.NewSectionReader(f, 0, info.Size()), size: info.Size(), show: c.Progress("MiB sent")}
-		plain, err := tenantfile.Decrypt(file, bytes.NewReader(identity))
+		plain, err := tenantfile.Decrypt(fromStart("MiB sent"), bytes.NewReader(identity))
 		if err != nil {
 			return failingReader{&cli.InputError{File: args[0], Err: err}}
 		}
 		return plain
 	}
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantImported, error) { return n.ImportTenant(ctx, tenant, name, open) }, describeImported)
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.TenantImported, error) {
+		done, err := n.ImportTenant(ctx, verified.Manifest.Tenant, name, open)
+		if err == nil && done.Digest != hex.EncodeToString(verified.Summary.Digest[:]) {
+			return nil, &cli.InputError{File: args[0], Err: errors.New("the file changed after it was verified, and was imported; do not resume the tenant")}
+		}
+		return done, err
+	}, describeImported)
+}
+
+// openRegularFile looks at the file before it opens it, because opening a pipe waits for a writer.
+func openRegularFile(name string) (f *os.File, size int64, err error) {
+	info, err := os.Stat(name)
+	if err == nil && !info.Mode().IsRegular() {
+		return nil, 0, errors.New("the export must be a regular file, because it is read twice")
+	}
+	if err == nil {
+		f, err = os.Open(name)
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("the file cannot be opened: %w; check the path and its permissions", cli.UnwrapPathError(err))
+	}
+	return f, info.Size(), nil
 }
 
 // failingReader stands for a stream that could not be opened.
