@@ -22,7 +22,7 @@ func TestInheritKnowsEveryTable(t *testing.T) {
 		"replays_by_time screening_history " +
 		"outbox given_up backlogs cases case_queue case_claims desks slowed awaited standings quotas usages statistics judgements identities raised"
 	joined := "meta members tenants clients credentials subjects openings heads leaves hashes cosignatures invitations webhooks users user_names " +
-		"logins providers holds shards erasures renewals retention policies lists"
+		"logins providers holds shards erasures renewals retention policies lists tiered tier_deletions"
 	known := strings.Fields(back + " " + joined)
 	for _, name := range state.Tables() {
 		if !slices.Contains(known, name) {
