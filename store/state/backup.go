@@ -73,7 +73,12 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 	}
 	switch {
 	case p.Disable && p.Backup == nil && both[slot] != nil:
-		both[slot].EnabledNs = 0
+		wasEnabled := both.Enabled()
+		if both[slot].EnabledNs = 0; wasEnabled && !both.Enabled() {
+			if err := a.checkTierNeedsNoBackup(); err != nil {
+				return err
+			}
+		}
 	case !p.Disable && isValidBackup(p.Backup):
 		both[slot] = p.Backup
 	default:

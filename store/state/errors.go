@@ -54,6 +54,7 @@ const (
 	RingChanged        Refusal = "ring_changed"      // another key-ring became active in the meantime
 	AuthorityChanged   Refusal = "authority_changed" // the CA rotation is at a different step
 	LoginsBlocked      Refusal = "logins_blocked"    // another HSM login could lock the token
+	BackupNeeded       Refusal = "backup_needed"     // the storage tier would hold the only copies of pictures
 	NoConnector        Refusal = "no_connector"
 	ConnectorInUse     Refusal = "connector_in_use"
 	TooManyConnectors  Refusal = "too_many_connectors"

@@ -24,6 +24,8 @@ const (
 	TierID = "tier"
 	// CopyReason is the reason with which the audit logs of a trial restore start their epoch.
 	CopyReason = "copied"
+	// actorOperator is the actor of the commands that a restore or a promotion applies offline.
+	actorOperator = "operator"
 )
 
 // TierTarget returns the target with a number, or nil.
@@ -110,6 +112,16 @@ func (a *applier) detachTier(reason string) error {
 	}
 	a.del(meta, metaTierReport)
 	return a.store(meta, metaTier, t)
+}
+
+// checkTierNeedsNoBackup refuses to disable the last backup while pictures are in the tier. The proposer's own check can
+// be overtaken by a move. A restore is exempt, because it must succeed with whichever backup is left.
+func (a *applier) checkTierNeedsNoBackup() error {
+	n, err := countTieredPictures(a)
+	if n > 0 && a.Actor.GetType() != actorOperator {
+		return refuse(BackupNeeded)
+	}
+	return err
 }
 
 // reportTier stores the leader's findings, so that every node shows the same status and alarm.

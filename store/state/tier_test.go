@@ -133,6 +133,24 @@ func TestTierTargetIsKeptUntilItIsEmpty(t *testing.T) {
 	}
 }
 
+func TestTierKeepsTheLastBackup(t *testing.T) {
+	w, names := tieredWorld(t)
+	disable := func(second bool) *command.Command {
+		return w.command(command.Type_SET_BACKUP, "", &command.SetBackup{Second: second, Disable: true})
+	}
+	w.now += 2 * day
+	w.ok(w.tierBatch(command.Type_MOVE_PICTURES, 1, names...))
+	w.refusedWith(disable(false), state.BackupNeeded)
+	w.ok(w.command(command.Type_SET_BACKUP, "", &command.SetBackup{Second: true,
+		Backup: &command.Backup{Target: "/u/data", Keys: "/u/keys", Key: []byte("sealed"), Receiver: []byte("public"), EnabledNs: start}}))
+	w.ok(disable(false))
+	w.refusedWith(disable(true), state.BackupNeeded)
+	restore := disable(true)
+	restore.Actor = &command.Actor{Type: "operator", Id: "offline"}
+	w.ok(restore)
+	w.clean()
+}
+
 func TestTierOfACopyIsDetached(t *testing.T) {
 	w, names := tieredWorld(t)
 	w.now += 2 * day

@@ -21,13 +21,15 @@ func (v *View) Tier() (*command.Tier, error) { return loadTier(v) }
 func (v *View) TierUsage(target uint32) (*command.TierUsage, error) { return loadTierUsage(v, target) }
 
 // TieredPictures returns the number of pictures in all targets.
-func (v *View) TieredPictures() (n int64, _ error) {
-	t, err := loadTier(v)
+func (v *View) TieredPictures() (int64, error) { return countTieredPictures(v) }
+
+func countTieredPictures(r reader) (n int64, _ error) {
+	t, err := loadTier(r)
 	if err != nil {
 		return 0, err
 	}
 	for _, one := range t.Targets {
-		u, err := loadTierUsage(v, one.Number)
+		u, err := loadTierUsage(r, one.Number)
 		if err != nil {
 			return 0, err
 		}

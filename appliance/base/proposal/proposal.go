@@ -157,6 +157,9 @@ func Refusal(r state.Refusal) error {
 		return problem.New(problem.NotFound, "the session does not exist")
 	case state.LoginsBlocked:
 		return problem.New(problem.ClusterState, "another login could lock the HSM token").WithAdvice("see 'gatehouse seal status'")
+	case state.BackupNeeded:
+		return problem.New(problem.ClusterState, "the last backup cannot be disabled: it has the only other copy of the pictures in the storage tier").
+			WithAdvice("run 'gatehouse tier disable', and wait until 'gatehouse tier status' shows that they are back")
 	case state.NoSubject:
 		return problem.New(problem.NotFound, "the subject does not exist")
 	case state.NoBlocked:

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
@@ -103,7 +104,7 @@ func (w *writer) putTieredPicture(ctx context.Context, o *writableArchive, name 
 }
 
 // checkTierKeepsBackup refuses to disable the last backup while pictures are in the storage tier, which would then
-// have their only copy.
+// have their only copy. Apply refuses that too, but only after the other backup has been disabled.
 func (a *Archiver) checkTierKeepsBackup(onlySecond bool) error {
 	return a.State.View(func(v *state.View) error {
 		both, err := v.Backups()
@@ -114,8 +115,7 @@ func (a *Archiver) checkTierKeepsBackup(onlySecond bool) error {
 		if n == 0 {
 			return err
 		}
-		return problem.New(problem.ClusterState, "the last backup cannot be disabled: it has the only other copy of the pictures in the storage tier (%d)", n).
-			WithAdvice("run 'gatehouse tier disable', and wait until 'gatehouse tier status' shows that they are back")
+		return proposal.Refusal(state.BackupNeeded)
 	})
 }
 
