@@ -16,6 +16,7 @@ func TestTierCommands(t *testing.T) {
 		{"enable --to " + dir, 2, "--after"},
 		{"enable --to " + dir + " --after 3w", 2, "whole days"},
 		{"enable --to " + dir + " --after 30d", 0, "30 days after"},
+		{"enable --to " + dir + "/ --after 0d", 0, "warning"},
 		{"status", 1, "no backup is enabled"},
 		{"forget " + dir, 3, "not a former target"},
 		{"disable", 0, "all pictures are on the nodes"},

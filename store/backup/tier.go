@@ -142,7 +142,7 @@ func (t *Tier) Read(ctx context.Context, name string, size int64) ([]byte, error
 	return ReadVerified(f, name, size)
 }
 
-// Store writes a picture and reads it back. It replaces an existing copy only if that is damaged.
+// Store writes a picture and reads it back. It replaces an existing copy only if that is damaged or unreadable.
 func (t *Tier) Store(ctx context.Context, name string, data []byte) error {
 	put := func() (existed bool, err error) {
 		err = t.target.Put(ctx, pictureName(name), bytes.NewReader(data))
@@ -152,9 +152,15 @@ func (t *Tier) Store(ctx context.Context, name string, data []byte) error {
 		return existed, err
 	}
 	existed, err := put()
-	if existed && errors.Is(err, ErrChecksum) {
+	switch {
+	case existed && errors.Is(err, ErrChecksum):
 		if err = t.Remove(ctx, name); err == nil {
 			_, err = put()
+		}
+	case existed && err != nil && !errors.Is(err, ErrNoTier) && ctx.Err() == nil:
+		// The copy may be intact behind a passing error, so it stays until the new one is complete.
+		if err = t.target.Replace(ctx, pictureName(name), data); err == nil {
+			_, err = t.Read(ctx, name, int64(len(data)))
 		}
 	}
 	if errors.Is(err, ErrChecksum) {

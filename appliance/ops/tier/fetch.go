@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"
 	"gatehouse/store/command"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -45,6 +46,9 @@ func (s *Service) Fetch(ctx context.Context, name string) ([]byte, error) {
 		}
 	}
 	data, inTier := from.read(ctx, name, mark.Stored)
+	if ctx.Err() == nil && !errors.Is(inTier, keys.ErrSealed) && !s.isForgotten(row) && from.seen.noteRead(name, inTier) {
+		s.Log.Warn("a picture cannot be read from the storage tier", "blob", name, "error", inTier)
+	}
 	if inTier == nil {
 		return data, nil
 	}

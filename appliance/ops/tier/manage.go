@@ -119,6 +119,18 @@ func folderOf(address string) string {
 	return strings.TrimSuffix(address, "/") + "/"
 }
 
+// isSameAddress reports whether two addresses differ only in their spelling, such as a trailing slash. It does not look
+// at the folders, which may be gone or hang.
+func isSameAddress(a, b string) bool {
+	clean := func(address string) string {
+		if (backup.Location{Address: address}).IsRemote() {
+			address, _, _ = strings.Cut(address, "?")
+		}
+		return filepath.Clean(address)
+	}
+	return clean(a) == clean(b)
+}
+
 // prepare checks a location from all nodes, claims it if it is empty, and returns its id.
 func (s *Service) prepare(ctx context.Context, t *command.Tier, l backup.Location) (id string, unasked []string, err error) {
 	in, err := backup.OpenTier(l, s.Node+"-admin")
@@ -162,7 +174,7 @@ func (s *Service) prepare(ctx context.Context, t *command.Tier, l backup.Locatio
 func (s *Service) holdsPicturesAt(t *command.Tier, address string) bool {
 	return slices.ContainsFunc(t.Targets, func(row *command.TierTarget) bool {
 		u, err := s.usage(row.Number)
-		return row.Address == address && !row.Detached && (err != nil || u.Pictures+u.Deletions > 0)
+		return isSameAddress(row.Address, address) && !row.Detached && (err != nil || u.Pictures+u.Deletions > 0)
 	})
 }
 
@@ -206,7 +218,7 @@ func (s *Service) Forget(ctx context.Context, c access.Caller, address string) e
 		return err
 	}
 	i := slices.IndexFunc(t.Targets, func(row *command.TierTarget) bool {
-		return row.Address == address && row.Number != t.Current && !row.Detached
+		return isSameAddress(row.Address, address) && row.Number != t.Current && !row.Detached
 	})
 	if i < 0 {
 		return problem.New(problem.ClusterState, "%.200q is not a former target that the storage tier still deletes from", address).

@@ -72,7 +72,7 @@ func (r *round) runScrub(ctx context.Context, t *target) error {
 	return err
 }
 
-// scrubPicture repairs the tier's copy of a picture from a backup, or the backups' copies from the tier.
+// scrubPicture repairs the tier's missing, damaged or unreadable copy of a picture from a backup, or the backups' copies from the tier.
 func (r *round) scrubPicture(ctx context.Context, t *target, name string) error {
 	c := &r.work.scrub
 	mark, err := r.mark(name)
@@ -81,8 +81,11 @@ func (r *round) scrubPicture(ctx context.Context, t *target, name string) error 
 	}
 	_, err = r.withMemory(ctx, mark.Stored, func() (bool, error) {
 		data, err := t.read(ctx, name, mark.Stored)
-		if isBadCopy(err) {
+		if inTier := err; inTier != nil && !errors.Is(inTier, errNoAnswer) && !errors.Is(inTier, backup.ErrNoTier) {
 			if data, err = r.readBackup(ctx, name, mark.Stored); errors.Is(err, blob.ErrNotFound) {
+				if !isBadCopy(inTier) { // an I/O error may pass
+					return false, inTier
+				}
 				r.Log.Error("neither the storage tier nor a backup has an intact copy of a picture", "blob", name)
 				c.lost.Add(1)
 				return false, nil

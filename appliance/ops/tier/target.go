@@ -12,7 +12,6 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
-	"gatehouse/store/disk"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
@@ -66,6 +65,7 @@ type target struct {
 	open   func() (*backup.Tier, error)
 	opened atomic.Pointer[backup.Tier]
 	hungNs atomic.Int64 // when it last failed to answer a read
+	seen   findings
 }
 
 func (s *Service) target(row *command.TierTarget) *target {
@@ -74,7 +74,7 @@ func (s *Service) target(row *command.TierTarget) *target {
 	if t := s.targets[row.Number]; t != nil && proto.Equal(t.TierTarget, row) {
 		return t
 	}
-	t := &target{TierTarget: row, guard: newGuard(s.Timeout), open: func() (*backup.Tier, error) {
+	t := &target{TierTarget: row, guard: newGuard(s.Timeout), seen: findings{free: -1}, open: func() (*backup.Tier, error) {
 		l, err := s.location(row)
 		if err != nil {
 			return nil, err
@@ -162,25 +162,4 @@ func (s *Service) claim(ctx context.Context, t *target) error {
 		}
 		return in.ReplaceClaim(ctx, own)
 	})
-}
-
-// measureFreeSpace notes the free space of the current target, if that is a folder. S3 has no way to ask for it.
-func (s *Service) measureFreeSpace(ctx context.Context) {
-	free := int64(-1)
-	t, _ := s.config() // the node reports an unreadable state elsewhere
-	if row := state.TierTarget(t, t.GetCurrent()); row != nil && len(row.Access) == 0 {
-		n, err := ask(ctx, s.target(row), 0, func(ctx context.Context, in *backup.Tier) (uint64, error) {
-			if _, err := in.ReadClaim(ctx); err != nil { // an empty mount point would give the space of the wrong disk
-				return 0, err
-			}
-			n, _, err := disk.FreeSpace(row.Address)
-			return n, err
-		})
-		if err == nil {
-			free = int64(n)
-		}
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.free = free
 }

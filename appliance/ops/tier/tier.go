@@ -70,14 +70,13 @@ type Service struct {
 
 	mu      sync.Mutex
 	targets map[uint32]*target
-	free    int64 // of the current target; negative if unknown
 }
 
 // New returns a service, which moves nothing until Run is called.
 func New(c Config) *Service {
 	c.Every, c.Timeout = cmp.Or(c.Every, stepEvery), cmp.Or(c.Timeout, answerTimeout)
 	return &Service{Config: c, wake: make(chan struct{}, 1), memory: semaphore.NewWeighted(memoryBudget), backups: newGuard(c.Timeout),
-		targets: map[uint32]*target{}, free: -1}
+		targets: map[uint32]*target{}}
 }
 
 // Wake makes Run take its next step at once, after a change of the configuration.
@@ -88,11 +87,11 @@ func (s *Service) Wake() {
 	}
 }
 
-// Run does the tier's work whenever this node leads and is unsealed, until ctx is done.
+// Run checks the targets, and does the tier's work whenever this node leads and is unsealed, until ctx is done.
 func (s *Service) Run(ctx context.Context, isLeader func() bool) {
 	for ctx.Err() == nil {
 		begun, pause := time.Now(), s.Every
-		s.measureFreeSpace(ctx)
+		s.checkTargets(ctx)
 		if !isLeader() || s.Keys.Sealed() {
 			s.work = nil
 		} else {

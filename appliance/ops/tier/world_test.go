@@ -164,7 +164,7 @@ func (w *world) pass(d time.Duration) {
 }
 
 func (w *world) status() tier.Status {
-	s, err := w.tier.Status()
+	s, err := w.tier.Check(w.t.Context())
 	w.must(err)
 	return s
 }

@@ -32,6 +32,9 @@ func (v *requestContext) tierPage() (*ui.StorageTier, error) {
 		return nil, err
 	}
 	s, err := v.Tier.Status()
+	if platform {
+		s, err = v.Tier.Check(v.ctx())
+	}
 	p := &ui.StorageTier{Form: newForm(), Enabled: s.Enabled, Platform: platform, MayChange: v.mayOpen("enableTier"), Days: suggestedTierDays}
 	if err != nil || !platform {
 		return p, err

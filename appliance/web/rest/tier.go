@@ -16,14 +16,17 @@ func (s *Server) GetTier(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return err
 		}
-		return s.writeTier(w, platform, nil)
+		return s.writeTier(w, r, platform, nil)
 	})
 }
 
 // writeTier responds with the tier's status. A tenant other than the platform tenant learns only whether there is a
 // tier, because the figures reveal other tenants' activity.
-func (s *Server) writeTier(w http.ResponseWriter, platform bool, unasked []string) error {
+func (s *Server) writeTier(w http.ResponseWriter, r *http.Request, platform bool, unasked []string) error {
 	t, err := s.Tier.Status()
+	if platform {
+		t, err = s.Tier.Check(r.Context())
+	}
 	if err != nil {
 		return err
 	}
@@ -68,7 +71,7 @@ func (s *Server) EnableTier(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			return err
 		}
-		return s.writeTier(w, true, unasked)
+		return s.writeTier(w, r, true, unasked)
 	})
 }
 
@@ -82,6 +85,6 @@ func (s *Server) DisableTier(w http.ResponseWriter, r *http.Request, p api.Disab
 		if err != nil {
 			return err
 		}
-		return s.writeTier(w, true, nil)
+		return s.writeTier(w, r, true, nil)
 	})
 }

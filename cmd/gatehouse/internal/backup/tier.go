@@ -25,8 +25,10 @@ func tierEnableCommand() cli.Command {
 		Manual: `
 Moves the pictures of sessions that ended at least --after days ago, still encrypted, to a
 folder or an S3-compatible store. A picture leaves the nodes once the tier and every
-enabled backup have returned an intact copy of it. Without a backup, nothing moves.
-Pictures are fetched whenever somebody looks at them.
+enabled backup have returned an intact copy of it. Without a backup, the command
+succeeds with a warning, and nothing moves until one is enabled. With --after 0d, pictures
+move within about an hour of the session's end.
+They are fetched whenever somebody looks at them.
 
 The folder must be empty, and mounted on every node at the same path. A store has an
 address like https://s3.bank.example:9000/BUCKET/FOLDER. Its credentials must allow
@@ -55,7 +57,7 @@ Example:
 					return err
 				}
 				t := api.TierRequest{Target: s.Target, AfterDays: &days, Access: storeAccess(s.Access), StoreAuthority: &s.Authority, StoreTls12: &s.AllowTLS12}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.EnableTier(ctx, t) }, describeTier)
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.EnableTier(ctx, t) }, describeTierChange)
 			}
 		},
 	}
@@ -66,7 +68,8 @@ func tierStatusCommand() cli.Command {
 		Name: "tier status", Online: true, Summary: "show what the storage tier holds",
 		Manual: `
 Shows the storage tier's target, the pictures in it, and the last scrub. A former target is
-listed until it is empty.
+listed until it is empty. The node checks each target now, and reports the pictures that it
+has failed to read there.
 
 Exit codes: 0 the tier works, or there is none; 1 it has a problem.
 
@@ -83,7 +86,7 @@ Example:
 						c.Exit = cli.ExitFailure
 					}
 					return t, err
-				}, describeTier)
+				}, func(t *api.Tier) string { return describeTier(t, "error") })
 			}
 		},
 	}
@@ -106,7 +109,7 @@ Example:
 				if err := cli.CheckArgs(args); err != nil {
 					return err
 				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.DisableTier(ctx) }, describeTier)
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.DisableTier(ctx) }, describeTierChange)
 			}
 		},
 	}
@@ -127,13 +130,16 @@ Example:
 				if len(args) != 1 || args[0] == "" {
 					return fmt.Errorf("%w: requires the ADDRESS of a former target, as 'gatehouse tier status' shows it", cli.ErrUsage)
 				}
-				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.ForgetTierTarget(ctx, args[0]) }, describeTier)
+				return cli.CallAndPrint(c, func(n *client.Client) (*api.Tier, error) { return n.ForgetTierTarget(ctx, args[0]) }, describeTierChange)
 			}
 		},
 	}
 }
 
-func describeTier(t *api.Tier) string {
+// describeTierChange describes the tier after a command that has succeeded, so a problem that remains is a warning.
+func describeTierChange(t *api.Tier) string { return describeTier(t, "warning") }
+
+func describeTier(t *api.Tier, problemLabel string) string {
 	targets := cli.ValueOr(t.Targets, nil)
 	var w strings.Builder
 	switch {
@@ -168,7 +174,7 @@ func describeTier(t *api.Tier) string {
 		cli.WriteField(&w, "scrubbed", fmt.Sprintf("%s, %d repaired", cli.FormatTime(*t.ScrubbedAt), cli.ValueOr(t.Repaired, 0)))
 	}
 	if t.Error != nil {
-		cli.WriteField(&w, "error", *t.Error)
+		cli.WriteField(&w, problemLabel, *t.Error)
 	}
 	if t.UncheckedNodes != nil {
 		fmt.Fprintf(&w, "Not checked, because they are down or sealed: %s. Mount the folder there too.\n", strings.Join(*t.UncheckedNodes, ", "))
