@@ -71,7 +71,7 @@ func (s *Service) Authenticate(ctx context.Context, c *access.Caller, text strin
 		return problem.New(problem.Forbidden, "the access token has no value in its claim %q that gives a role", issuer.Claim).
 			WithAdvice("assign a role at the identity provider; 'gatehouse client issuer' shows the mapping")
 	}
-	found.Client, found.Tenant, found.Test = clientID(tenant.Id, issuer.Issuer, t.subject()), tenant.Id, tenant.Test
+	found.Client, found.Tenant, found.Test = clientID(tenant.Id, t.subject()), tenant.Id, tenant.Test
 	if err := s.enrol(ctx, found, t); err != nil {
 		return err
 	}
@@ -102,8 +102,9 @@ func (s *Service) tenantOf(t *token) (*command.Tenant, error) {
 }
 
 // clientID returns the id of a subject's client. It is derived, so every node finds the client without an index.
-func clientID(tenant, issuer, subject string) string {
-	return id.FromHash(id.Client, sha256.Sum256([]byte("gatehouse/token-client/1\x00"+tenant+"\x00"+issuer+"\x00"+subject)))
+// The issuer is no part of it, so that a revocation outlasts a change of the issuer's address.
+func clientID(tenant, subject string) string {
+	return id.FromHash(id.Client, sha256.Sum256([]byte("gatehouse/token-client/1\x00"+tenant+"\x00"+subject)))
 }
 
 // enrol refuses a revoked client, and records a new one or a new role before it is used.

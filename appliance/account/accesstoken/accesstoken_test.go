@@ -288,6 +288,11 @@ func TestRevocationEndsValidTokens(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.refuses(other, problem.Unauthorized, "is not accepted")
+
+	moved := b.settings("api")
+	moved.Issuer, moved.Keys = "https://moved.bank.example", keySet(b.key.Public())
+	b.set(kyctest.Bank, moved)
+	b.refuses(b.token(claims{"iss": moved.Issuer}), problem.Unauthorized, "revoked")
 }
 
 func TestTokenBoundToACertificate(t *testing.T) {

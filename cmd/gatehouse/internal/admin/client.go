@@ -161,6 +161,9 @@ func describeClients(all *api.Clients) string {
 			credential = "token"
 		}
 		fmt.Fprintf(&w, "%s  %-11s  %-31s  %s  %s", c.Id, credential, state, cli.OneLine(c.Name), cli.JoinCommas(c.Roles))
+		if c.TokenSubject != nil {
+			fmt.Fprintf(&w, "  subject %s", cli.OneLine(*c.TokenSubject))
+		}
 		if c.Branch != nil {
 			fmt.Fprintf(&w, "  branch %s", cli.OneLine(*c.Branch))
 		}
