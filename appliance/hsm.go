@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/ops/hsmseal"
+	"gatehouse/cluster/peer"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/keys/hsm"
 )
@@ -16,13 +17,15 @@ import (
 const firstUnsealWait = 10 * time.Second
 
 func (n *Node) loginCounter() hsmseal.Counter {
-	return hsmseal.Counter{Proposer: n.proposer, Cluster: n.raft, State: n.state}
+	return hsmseal.Counter{Proposer: n.proposer, Cluster: n.raft, State: n.state, Peers: &peerClient{n, peer.RPC}}
 }
+
+func (n *Node) hsmLoginFile() string { return filepath.Join(n.Data, datadir.HSMLoginFile) }
 
 // openHSM creates the node's client, if it has an HSM. It needs Raft, which counts the logins.
 func (n *Node) openHSM() (err error) {
 	if c := n.HSM; c.IsSet() {
-		c.LoginFile, c.Counter = filepath.Join(n.Data, datadir.HSMLoginFile), n.loginCounter()
+		c.LoginFile, c.Counter = n.hsmLoginFile(), n.loginCounter()
 		n.hsm, err = hsm.New(c)
 	}
 	return err

@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/auditlog/forwarding"
+	"gatehouse/appliance/ops/hsmseal"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/tenantkey"
@@ -108,6 +109,7 @@ func (n *Node) openMembers() {
 	n.distributor.Handle(mux)
 	n.members.Handle(mux)
 	n.members.HandleJoin(join)
+	mux.Handle("GET "+hsmseal.RejectedPath, hsmseal.ServeRejected(n.hsmLoginFile()))
 	// These services do not exist until the node is open, so the handlers look them up for each request.
 	leading := func() bool { return n.open.Load() && n.raft.IsLeader() }
 	mux.Handle("GET "+forwarding.PositionsPath, requireReady(leading, "this node does not forward audit events",

@@ -50,6 +50,9 @@ func AdmitLogin(t *command.TokenLogins, p *command.ReserveLogin) bool {
 // FailedLogins returns the number of logins that were rejected or are unresolved.
 func FailedLogins(t *command.TokenLogins) int { return int(t.Rejected) + len(t.Pending) }
 
+// IsPINUnproven reports whether failed logins were reset, and no login is known to have succeeded since.
+func IsPINUnproven(t *command.TokenLogins) bool { return t.PinAfterNs > 0 && t.LastNs > 0 }
+
 func dropPending(t *command.TokenLogins, node string) (found bool) {
 	found = slices.Contains(t.Pending, node)
 	t.Pending = slices.DeleteFunc(t.Pending, func(n string) bool { return n == node })
@@ -73,7 +76,7 @@ func (a *applier) settleLogin(p *command.SettleLogin) error {
 		case p.Accepted && p.Rejected:
 			return refuse(Malformed)
 		case p.Accepted: // the token has reset its own count
-			t.Rejected, t.Pending = 0, nil
+			t.Rejected, t.Pending, t.LastNs = 0, nil, 0
 		case p.Rejected:
 			t.Rejected, t.LastNs = min(t.Rejected+1, MaxFailedLogins), a.ProposedAtNs
 		}
@@ -81,8 +84,8 @@ func (a *applier) settleLogin(p *command.SettleLogin) error {
 	})
 }
 
-// resetLogins allows logins again. Any node may hold the PIN that was rejected, so each must have its PIN file
-// written again first.
+// resetLogins allows logins again. Any node may hold the PIN that was rejected, or that of an unresolved login, so
+// each must have its PIN file written again first.
 func (a *applier) resetLogins() error {
 	all, err := loadOptional[command.HSMLogins](a, meta, metaHSMLogins)
 	if err != nil {
@@ -91,10 +94,10 @@ func (a *applier) resetLogins() error {
 	var reset []*command.TokenLogins
 	for _, t := range all.GetTokens() {
 		after := t.PinAfterNs
-		if t.Rejected > 0 {
+		if FailedLogins(t) > 0 {
 			after = max(after, t.LastNs)
 		}
-		reset = append(reset, &command.TokenLogins{Token: t.Token, PinAfterNs: after})
+		reset = append(reset, &command.TokenLogins{Token: t.Token, PinAfterNs: after, LastNs: t.LastNs})
 	}
 	return a.storeLogins(reset)
 }

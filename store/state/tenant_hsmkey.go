@@ -25,8 +25,9 @@ func IsHSMLabel(text string) bool {
 		!strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
+// isValidHSMKey excludes the labels of the seal's managed keys, because each new root key destroys one of those.
 func isValidHSMKey(k *command.HSMKey) bool {
-	return IsHSMLabel(k.Label) && len(k.Secret) > 0 && len(k.Secret) <= maxHSMSecret
+	return IsHSMLabel(k.Label) && !strings.HasPrefix(k.Label, keys.ManagedKeyPrefix) && len(k.Secret) > 0 && len(k.Secret) <= maxHSMSecret
 }
 
 // setTenantKey turns a tenant's protection on or off, or moves it to another key in the HSM.

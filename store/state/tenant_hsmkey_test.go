@@ -33,6 +33,7 @@ func TestTenantKeyRules(t *testing.T) {
 	}
 	w.ok(w.person("sub_old", 1))
 	w.refusedWith(set("ten_a", "line\nbreak", "wrapped", "two"), state.Malformed)
+	w.refusedWith(set("ten_a", keys.ManagedKeyPrefix+"1", "wrapped", "two"), state.Malformed)
 	w.refusedWith(set("ten_a", "first", "stale", "two"), state.TenantKeyChanged)
 	w.ok(set("ten_a", "first", "wrapped", "two"))
 	w.refusedWith(set("ten_b", "first", "wrapped", "two"), state.HSMKeyInUse)

@@ -2,7 +2,9 @@ package hsmseal
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -21,6 +23,7 @@ type Counter struct {
 	*proposal.Proposer
 	Cluster interface{ Read(context.Context) error }
 	State   *state.State
+	Peers   Peers
 }
 
 // Reserve implements hsm.Counter. While other nodes' logins are unresolved, it waits until ctx ends.
@@ -35,20 +38,59 @@ func (c Counter) Reserve(ctx context.Context, l hsm.Login) error {
 			return err
 		}
 		if state.AdmitLogin(t, p) {
-			a, err := c.Propose(ctx, access.Caller{}, command.Type_RESERVE_LOGIN, p, nil, c.event(l.Token, "begun", audit.OK))
-			if state.Refusal(a.GetRefusal()) != state.LoginsBlocked { // otherwise another node was faster
-				return uncounted(err)
+			if reserved, err := c.tryReserve(ctx, l, p, state.IsPINUnproven(t)); reserved || err != nil {
+				return err
 			}
 		} else if err := blocked(t, l.PINWritten); err != nil {
 			return err
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w: other nodes have not finished their logins to token %q: start them, or run 'gatehouse seal reset-pin'",
+			return fmt.Errorf("%w: other nodes have not finished their logins to token %q: start them, "+
+				"or write the PIN to every node's PIN file again and run 'gatehouse seal reset-pin'",
 				hsm.ErrPINBlocked, l.Token)
 		case <-time.After(loginPoll):
 		}
 	}
+}
+
+// tryReserve reserves a login, unless other members may have tried its PIN twice. It returns neither a reservation nor
+// an error if another node was faster.
+func (c Counter) tryReserve(ctx context.Context, l hsm.Login, p *command.ReserveLogin, unproven bool) (bool, error) {
+	tries := c.askPeers(ctx, l, unproven)
+	if err := tries.check(l.Token, nil); err != nil {
+		return false, err
+	}
+	a, err := c.Propose(ctx, access.Caller{}, command.Type_RESERVE_LOGIN, p, nil, c.event(l.Token, "begun", audit.OK))
+	switch {
+	case state.Refusal(a.GetRefusal()) == state.LoginsBlocked:
+		return false, nil
+	case err != nil:
+		return false, uncounted(err)
+	case len(tries.rejected)+len(tries.silent) == 0: // the state's own count now limits the tries
+		return true, nil
+	}
+	if err := c.recheck(ctx, l, unproven); err != nil {
+		return false, errors.Join(err, c.Settle(ctx, l.Token, hsm.Unused))
+	}
+	return true, nil
+}
+
+// recheck covers a member that has made the second try since it was asked. A member lists a rejected PIN before it
+// settles its login, so either the state or its answer shows that try, provided that the state is read first.
+func (c Counter) recheck(ctx context.Context, l hsm.Login, unproven bool) error {
+	if err := c.Cluster.Read(ctx); err != nil {
+		return uncounted(err)
+	}
+	t, err := c.logins(l.Token)
+	if err != nil {
+		return err
+	}
+	ahead := t.Pending
+	if i := slices.Index(ahead, c.Node); i >= 0 {
+		ahead = ahead[:i]
+	}
+	return c.askPeers(ctx, l, unproven).check(l.Token, ahead)
 }
 
 // Settle implements hsm.Counter.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
@@ -114,7 +115,28 @@ func (m *Manager) step(ctx context.Context) error {
 		}
 		m.verified = time.Now()
 	}
-	return m.checkNextLogin()
+	return cmp.Or(m.checkNextLogin(), m.checkOwnKeys(seal.Slots))
+}
+
+// checkOwnKeys reports a slot that uses a tenant's key. The API refuses one, but a join or a restore makes its slot
+// before it has the state.
+func (m *Manager) checkOwnKeys(slots []keys.Slot) error {
+	return m.State.View(func(v *state.View) error {
+		for _, s := range slots {
+			if s.HSMKey.Label == "" || s.HSMKey.IsManaged() {
+				continue
+			}
+			tenant, err := v.TenantOfHSMKey(s.HSMKey.Label)
+			if err != nil {
+				return err
+			}
+			if tenant != "" {
+				return fmt.Errorf("slot %s uses the key of tenant %s, whose withdrawal would keep this node sealed: "+
+					"run 'gatehouse seal add hsm', then remove that slot", s.ID, tenant)
+			}
+		}
+		return nil
+	})
 }
 
 // checkNextLogin warns a node that is still logged in if it could not log in after a restart.

@@ -27,13 +27,15 @@ type Counter interface {
 	Settle(ctx context.Context, token string, o Outcome) error
 }
 
-// Login describes a login that is about to be made. It says nothing about the PIN's value.
+// Login describes a login that is about to be made. It does not reveal the PIN.
 type Login struct {
 	Token string
 	// PINWritten is when the PIN file last changed.
 	PINWritten time.Time
 	// CountLow is the token's flag. It tells what became of an earlier login that was never settled.
 	CountLow bool
+	// IsAmong reports whether the PIN is one that another machine lists. It is valid until Reserve returns.
+	IsAmong func(RejectedPINs) bool
 }
 
 // Outcome is the result of a login.
@@ -68,7 +70,8 @@ func (c *Client) connect() error {
 	}
 	ctx, cancel := context.WithTimeout(c.life, defaultTimeout)
 	defer cancel()
-	if err := c.config.Counter.Reserve(ctx, Login{Token: c.config.Token, PINWritten: written, CountLow: token.CountLow}); err != nil {
+	login := Login{Token: c.config.Token, PINWritten: written, CountLow: token.CountLow, IsAmong: func(r RejectedPINs) bool { return r.has(pin) }}
+	if err := c.config.Counter.Reserve(ctx, login); err != nil {
 		return err
 	}
 	r, err := c.child.exchange(c.life, request{Op: opLogin, Data: pin})

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 
 	"golang.org/x/crypto/argon2"
 
@@ -24,16 +25,35 @@ type loginFile struct{ path string }
 
 // tokenRecord is the login file's entry for one token.
 type tokenRecord struct {
-	// Rejected holds Argon2id hashes with Salt, because a mistyped PIN is close to the right one.
-	Rejected [][]byte `json:"rejected,omitempty"`
-	Salt     []byte   `json:"salt,omitempty"`
+	RejectedPINs
 	// Failures counts the failed logins since the last success. Pending is set while one is reserved.
 	Failures int  `json:"failures,omitempty"`
 	Pending  bool `json:"pending,omitempty"`
 }
 
-func (r *tokenRecord) hash(pin []byte) []byte {
+// RejectedPINs lists the PINs that a token has rejected on one machine. It holds Argon2id hashes, because a mistyped
+// PIN is close to the right one. For the same reason, only the cluster's members may see it.
+type RejectedPINs struct {
+	Hashes [][]byte `json:"rejected,omitempty"`
+	Salt   []byte   `json:"salt,omitempty"`
+}
+
+// ReadRejectedPINs returns what the login file at path lists for a token.
+func ReadRejectedPINs(path, token string) (RejectedPINs, error) {
+	tokens, err := loginFile{path}.read()
+	return tokens[token].RejectedPINs, err
+}
+
+func (r RejectedPINs) hash(pin []byte) []byte {
 	return argon2.IDKey(pin, r.Salt, 3, 64<<10, 4, 32) // RFC 9106, section 4, second option
+}
+
+func (r RejectedPINs) has(pin []byte) bool {
+	if len(r.Hashes) == 0 {
+		return false
+	}
+	hash := r.hash(pin)
+	return slices.ContainsFunc(r.Hashes, func(rejected []byte) bool { return subtle.ConstantTimeCompare(hash, rejected) == 1 })
 }
 
 func (l loginFile) read() (map[string]tokenRecord, error) {
@@ -61,7 +81,7 @@ func (l loginFile) update(token string, change func(*tokenRecord) error) error {
 	if err := change(&r); err != nil {
 		return err
 	}
-	if tokens[token] = r; len(r.Rejected) == 0 && r.Failures == 0 && !r.Pending {
+	if tokens[token] = r; len(r.Hashes) == 0 && r.Failures == 0 && !r.Pending {
 		delete(tokens, token)
 	}
 	if len(tokens) == 0 {
@@ -82,18 +102,11 @@ func (l loginFile) update(token string, change func(*tokenRecord) error) error {
 
 // checkPIN returns ErrWrongPIN if the token has rejected pin before.
 func (l loginFile) checkPIN(c Config, pin []byte) error {
-	tokens, err := l.read()
-	r := tokens[c.Token]
-	if err != nil || len(r.Rejected) == 0 {
-		return err
+	rejected, err := ReadRejectedPINs(l.path, c.Token)
+	if rejected.has(pin) {
+		return fmt.Errorf("%w: token %q has rejected it before, so it is not tried again: write the right PIN to %s", ErrWrongPIN, c.Token, c.PINFile)
 	}
-	hash := r.hash(pin)
-	for _, rejected := range r.Rejected {
-		if subtle.ConstantTimeCompare(hash, rejected) == 1 {
-			return fmt.Errorf("%w: token %q has rejected it before, so it is not tried again: write the right PIN to %s", ErrWrongPIN, c.Token, c.PINFile)
-		}
-	}
-	return nil
+	return err
 }
 
 func (l loginFile) rememberPIN(token string, pin []byte) error {
@@ -101,7 +114,7 @@ func (l loginFile) rememberPIN(token string, pin []byte) error {
 		if r.Salt == nil {
 			r.Salt = []byte(rand.Text())
 		}
-		r.Rejected = append(r.Rejected[max(0, len(r.Rejected)+1-maxRejectedPINs):], r.hash(pin))
+		r.Hashes = append(r.Hashes[max(0, len(r.Hashes)+1-maxRejectedPINs):], r.hash(pin))
 		return nil
 	})
 }

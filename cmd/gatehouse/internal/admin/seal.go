@@ -129,7 +129,7 @@ Example:
 After two failed logins to an HSM token, no node tries another, because a third could
 lock the token. First check the PIN with the vendor's tool, and write it to the PIN file
 of every node, even where it is already right. Then run this command once for the
-cluster. It also works on a sealed node. A node never repeats a PIN that was rejected.
+cluster. It also works on a sealed node. A PIN that was rejected twice is not tried again.
 
 Example:
   gatehouse seal reset-pin`,
