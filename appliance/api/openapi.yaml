@@ -1232,7 +1232,7 @@ paths:
       summary: Request the deletion or the export of a tenant
       description: |
         Another platform administrator must approve it within 72 hours. A deletion needs a suspended tenant
-        without legal holds (`on-hold`) and without people under retention (`tenant-in-use`).
+        without legal holds (`on-hold`) and without an open export or people under active or pending retention periods (`tenant-in-use`).
       parameters: [{$ref: "#/components/parameters/IdempotencyKey"}]
       requestBody:
         required: true

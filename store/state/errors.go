@@ -97,6 +97,7 @@ const (
 	NotSuspended       Refusal = "not_suspended"   // only a suspended tenant can be deleted
 	PlatformTenant     Refusal = "platform_tenant" // the tenant holds the platform administrators
 	UnderRetention     Refusal = "under_retention" // a person's retention period has not ended
+	ExportOpen         Refusal = "export_open"     // an export of the tenant is requested or approved, and not received
 	NoList             Refusal = "no_list"
 	ScreenAgain        Refusal = "screen_again" // a list has changed since the name was screened
 	ListChanged        Refusal = "list_changed" // the list has changed since the proposer read it

@@ -43,9 +43,10 @@ func (a *applier) logInBothLogs(tenant string, e *command.Event) error {
 	return nil
 }
 
-// checkDeletable refuses the command unless the tenant may be deleted. Under retention periods every person must be
-// erased, which retention does by itself when the periods end. It looks at a bounded number of subjects after the given
-// one, and returns the last if there are more. What it has seen stays true: a suspended tenant gains no person.
+// checkDeletable refuses the command unless the tenant may be deleted. No export may be open, because it could not be
+// made afterwards. Under active or pending retention periods every person must be erased, which retention does by itself
+// when the periods end. It looks at a bounded number of subjects after the given one, and returns the last if there are
+// more. What it has seen stays true: a suspended tenant gains no person.
 func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, err error) {
 	if err := a.refusePlatformTenant(t.Id); err != nil {
 		return "", err
@@ -56,8 +57,15 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 	if _, held := a.keySuffixes(holds, tenantPrefix(t.Id), "", 0); held {
 		return "", refuse(OnHold)
 	}
+	open, err := openTenantRequests(a, t, a.monotonicTime())
+	if err != nil {
+		return "", err
+	}
+	if ExportRequest(open) != nil {
+		return "", refuse(ExportOpen)
+	}
 	r, err := loadRetention(a, t.Id)
-	if err != nil || r.Periods == nil || t.Test != "" {
+	if err != nil || blockingPeriods(t, r) == nil {
 		return "", err
 	}
 	ids, more := a.keySuffixes(subjects, tenantPrefix(t.Id), after, maxRowsScanned)
@@ -74,6 +82,20 @@ func (a *applier) checkDeletable(t *command.Tenant, after string) (last string, 
 		last = ids[len(ids)-1]
 	}
 	return last, nil
+}
+
+// blockingPeriods returns the retention periods that keep a tenant from being deleted, or nil if there are none. Periods
+// count from their proposal, so that a deletion cannot overtake their approval or their waiting day. Of active and
+// pending periods the longer counts.
+func blockingPeriods(t *command.Tenant, r *command.Retention) *command.Periods {
+	if t.Test != "" || r.Periods == nil && r.Next == nil {
+		return nil
+	}
+	return &command.Periods{
+		Pictures:  max(r.Periods.GetPictures(), r.Next.GetPictures()),
+		Templates: max(r.Periods.GetTemplates(), r.Next.GetTemplates()),
+		Results:   max(r.Periods.GetResults(), r.Next.GetResults()),
+	}
 }
 
 // buryTenant replaces a tenant's row by its tombstone, after which TICKs and the key rotation do the rest.

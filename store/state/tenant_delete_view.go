@@ -30,6 +30,7 @@ type DeletionBlockers struct {
 	People        int   // whose retention period runs, or has not begun
 	Customers     int   // those of them whose relationship is active, so that their period has no end yet
 	RetainedNs    int64 // the latest end of a retention period
+	Unapproved    bool  // the only periods are a proposal, so retention deletes nobody until it is approved
 }
 
 // CountDeletionBlockers adds a bounded number of a tenant's subjects after the given id to b. next is the cursor for
@@ -39,7 +40,9 @@ func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *Deletio
 	if err != nil {
 		return "", err
 	}
-	retains := r.Periods != nil && t.Test == ""
+	periods := blockingPeriods(t, r)
+	retains := periods != nil
+	b.Unapproved = retains && r.Periods == nil && r.FromNs == 0
 	if !retains && v.lastKey(holds, t.Id) == nil {
 		return "", nil
 	}
@@ -61,7 +64,7 @@ func (v *View) CountDeletionBlockers(t *command.Tenant, after string, b *Deletio
 		if !retains {
 			continue
 		}
-		dates, err := deletionDates(v, u, r.Periods, v.Time())
+		dates, err := deletionDates(v, u, periods, v.Time())
 		if err != nil {
 			return "", err
 		}

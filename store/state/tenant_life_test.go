@@ -179,17 +179,23 @@ func TestRetentionCheckGoesOnInTicks(t *testing.T) {
 	}
 	w.kept(&command.Periods{Pictures: 60, Templates: 60, Results: 60})
 	w.ok(w.suspend("ten_a", false))
-	for _, want := range []string{"tenant.delete refused", "tenant.delete ok"} {
+	for round, want := range []string{"tenant.delete refused", "tenant.delete refused", "tenant.delete ok"} {
 		w.ok(w.requestDeletion())
 		w.ok(w.approveRequest())
 		if w.tombstone("ten_a") != nil {
 			t.Fatal("the tenant was deleted before all subjects were checked")
+		}
+		if round == 1 { // nobody is under retention any more, but an export is requested during the check
+			w.approveExport("req_export")
 		}
 		w.ok(w.tick(w.now + 1))
 		if got := w.lastAction("ten_a"); got != want || (w.tombstone("ten_a") != nil) != (want == "tenant.delete ok") {
 			t.Fatalf("got %s, want %s", got, want)
 		}
 		w.do(w.erase("sub_1029"))
+		if round == 1 {
+			w.ok(by("cli_one", w.settleRequest("ten_a", "req_export", false)))
+		}
 	}
 }
 

@@ -150,6 +150,14 @@ func isDeletionApproved(r *command.TenantRequest) bool {
 	return r.Action == ActionDelete && r.ApprovedBy != nil
 }
 
+// ExportRequest returns the request for an export among a tenant's open requests, or nil. A receipt ends that request.
+func ExportRequest(open []*command.TenantRequest) *command.TenantRequest {
+	if i := slices.IndexFunc(open, func(r *command.TenantRequest) bool { return r.Action == ActionExport }); i >= 0 {
+		return open[i]
+	}
+	return nil
+}
+
 func dropTenantRequest(t *command.Tenant, action string) {
 	t.Requests = slices.DeleteFunc(t.Requests, func(r *command.TenantRequest) bool { return r.Action == action })
 }

@@ -71,6 +71,8 @@ func (s *Service) changeTenant(ctx context.Context, c access.Caller, tenant stri
 	switch state.Refusal(a.GetRefusal()) {
 	case state.OnHold, state.UnderRetention:
 		return nil, s.explainBlockers(ctx, tenant, err)
+	case state.ExportOpen:
+		return nil, s.explainOpenExport(tenant, err)
 	case state.ProposalPending:
 		return nil, problem.New(problem.Exists, "the same action was already requested for this tenant").
 			WithAdvice("approve or withdraw that request; 'gatehouse tenant list' shows it")
@@ -137,6 +139,22 @@ func (s *Service) SettleTenantRequest(ctx context.Context, c access.Caller, tena
 		&command.SettleTenantRequest{Tenant: tenant, Request: request, Approve: approve}, action, idem)
 }
 
+// explainOpenExport adds to a refused deletion which export is in the way, and the commands that end it.
+func (s *Service) explainOpenExport(tenant string, refusal error) error {
+	t, err := s.tenantRecord(tenant)
+	r := state.ExportRequest(t.GetRequests())
+	if err != nil || r == nil {
+		return refusal
+	}
+	status, first := "is approved but was not received", ""
+	if r.ApprovedBy == nil {
+		status, first = "awaits approval", "have it approved and "
+	}
+	advice := fmt.Sprintf("%sdownload it with 'gatehouse tenant export %s --out FILE', or withdraw it with 'gatehouse tenant withdraw %s %s'",
+		first, tenant, tenant, r.Id)
+	return problem.New(problem.TenantInUse, "the tenant cannot be deleted yet: its export %s %s", r.Id, status).WithAdvice(advice)
+}
+
 // explainBlockers adds to a refused deletion how many holds and retention periods are in the way, and until when. It
 // counts in short views, because a tenant may have millions of customers.
 func (s *Service) explainBlockers(ctx context.Context, tenant string, refusal error) error {
@@ -150,6 +168,9 @@ func (s *Service) explainBlockers(ctx context.Context, tenant string, refusal er
 	}
 	var reasons []string
 	kind, advice := problem.TenantInUse, "leave it suspended until retention has deleted its people"
+	if b.Unapproved {
+		advice = "its retention periods are only proposed: its staff must approve or withdraw them; 'gatehouse retention show' shows them the proposal"
+	}
 	if b.Holds > 0 {
 		until := "the last until " + formatDate(b.HoldsUntilNs)
 		if b.OpenEndedHold {

@@ -315,6 +315,9 @@ func Refusal(r state.Refusal) error {
 	case state.UnderRetention:
 		return problem.New(problem.TenantInUse, "the tenant has people whose retention period has not ended").WithCause(RefusalError{r}).
 			WithAdvice("leave it suspended until retention has deleted them")
+	case state.ExportOpen:
+		return problem.New(problem.TenantInUse, "the tenant cannot be deleted while an export of it is open").WithCause(RefusalError{r}).
+			WithAdvice("download the export or withdraw it; 'gatehouse tenant list' shows it")
 	case state.OverReserved:
 		return problem.New(problem.ClusterState, "at most %d %% of the workers can be reserved, for all tenants together",
 			state.MaxReserved).WithAdvice("reserve less, or reduce another tenant's share")

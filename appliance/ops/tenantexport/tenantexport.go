@@ -76,10 +76,7 @@ func (s *Service) Status(ctx context.Context, tenant string) (status Status, err
 // openRequest returns the request to export a tenant, or nil.
 func (s *Service) openRequest(v *state.View, t *command.Tenant) (*command.TenantRequest, error) {
 	all, err := v.TenantRequests(t, s.Now().UnixNano())
-	if i := slices.IndexFunc(all, func(r *command.TenantRequest) bool { return r.Action == state.ActionExport }); i >= 0 {
-		return all[i], err
-	}
-	return nil, err
+	return state.ExportRequest(all), err
 }
 
 // approvedRequest returns a tenant and the approved request with this id.

@@ -331,6 +331,7 @@ func TestErasuresSinceAnExport(t *testing.T) {
 
 	w.Do(command.Type_REVOKE_CLIENT, kyctest.Bank, &command.RevokeClient{Client: "cli_" + kyctest.Bank}) // a platform administrator
 	w.as(w.anna, command.Type_SUSPEND_TENANT, &command.SuspendTenant{Tenant: kyctest.Bank})
+	w.settle(second, false) // it was not received, so it would block the deletion
 	w.settle(w.request(state.ActionDelete), true)
 	w.Do(command.Type_TICK, "", nil)
 	check("", false, 1, people[1], people[2])

@@ -41,8 +41,9 @@ Example:
 			Manual: `
 Requests that the tenant's data and keys be destroyed. Nothing is deleted until another
 platform administrator runs 'tenant approve', within 72 hours. The tenant must be
-suspended and have no legal hold. If it has retention periods, nobody may be left under
-them. Only its audit log stays.
+suspended, and have no legal hold and no export that awaits approval or download. If it
+has retention periods, even proposed ones, nobody may be left under them. Only its audit
+log stays.
 
 Example:
   gatehouse tenant delete ten_06c2t0e6o1qk5f3b2a1s9d8f7g`,
