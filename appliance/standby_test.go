@@ -223,6 +223,20 @@ func linked(t *testing.T, from offline.Source) (own offline.Source, dir string) 
 	return own, dir
 }
 
+// losePicture damages a picture in the backup, deletes the stopped standby's copy, and returns the backup's file.
+func losePicture(t *testing.T, n *saved, s *site) string {
+	t.Helper()
+	own, archived := files(t, filepath.Join(s.Data, "blobs"))[0], files(t, n.from.Target)
+	i := slices.IndexFunc(archived, func(path string) bool { return strings.HasSuffix(filepath.Base(path), filepath.Base(own)) })
+	if i < 0 {
+		t.Fatalf("the backup lacks %s", own)
+	}
+	if err := errors.Join(os.Remove(own), os.Truncate(archived[i], 60)); err != nil {
+		t.Fatal(err)
+	}
+	return archived[i]
+}
+
 // The old site is cut off but keeps working, the standby takes over, and the old site stops when it is
 // reconnected. Then the same procedure leads back.
 func TestStandbyTakesOverAndHandsBack(t *testing.T) {
@@ -262,6 +276,9 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	b.refuses(t, offline.PromoteOptions{}, "has 1")
 	b.approve(t, backup.OldSiteIsolated, a.Home.Admin)
 	b.refuses(t, offline.PromoteOptions{}, "do not count as two people") // the administrator has just issued the other key
+	if s, err := b.Status(t.Context()); err != nil || !strings.Contains(s.NotApproved, "do not count as two people") {
+		t.Errorf("the status accepts the pair: %+v, %v", s, err)
+	}
 	a.Home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
 	b.awaitAll(t, a)
 	b.refuses(t, offline.PromoteOptions{}, "has 1")
@@ -301,7 +318,17 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	if work.After != r.Index || !lists(audit.SessionCreate, lost) || lists(audit.SessionCreate, after) || len(e) != 1 || e[0].Subject != erased {
 		t.Errorf("lost work after entry %d: %+v", r.Index, work)
 	}
+	if err := work.KeepTenant("a typo"); err == nil {
+		t.Error("an unknown tenant was accepted")
+	}
+	if err := work.KeepTenant(work.Tenants[a.Home.ID]); err != nil || len(work.Erasures()) != 1 {
+		t.Errorf("by the tenant's name: %+v, %v", work, err)
+	}
 	nb.At(office).Do(t, "DELETE", "/v1/subjects/"+erased+"?reason=legal", nil).Want(t, 200)
+	var k api.ErasureCertificate // the old site knew the backup under other paths
+	if nb.At(office).Do(t, "GET", "/v1/subjects/"+erased+"/certificate", nil).Want(t, 200).JSON(t, &k); k.FormerBackups != nil {
+		t.Errorf("the live backup is listed as a former one:\n%s", k.Note)
+	}
 
 	// The other standby follows the new site, and its approvals were about the old one.
 	latest := nb.At(op).Create(t)
@@ -318,6 +345,9 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 	back.approve(t, backup.OldSiteIsolated, first, second)
 	na, r := back.promote(t, offline.PromoteOptions{}, nb)
 	awaitFenced(t, nb.Node)
+	if _, err := b.Status(t.Context()); err == nil || !strings.Contains(err.Error(), "stopped for good") {
+		t.Errorf("the status of a promoted node that was fenced: %v", err)
+	}
 	if na.At(op).Do(t, "GET", "/v1/sessions/"+latest, nil).Want(t, 200); r.Epoch != 3 {
 		t.Errorf("%+v", r)
 	}
@@ -355,6 +385,11 @@ func TestStandbyErases(t *testing.T) {
 			awaitNote(func() bool { return !strings.Contains(note, "\nkeys pending\n") })
 			if !strings.Contains(note, "\nnode "+s.id+" pending\n") {
 				t.Errorf("the certificate does not wait for the standby:\n%s", note)
+			}
+			var k api.ErasureCertificate
+			office.Do(t, "GET", "/v1/subjects/"+gone+"/certificate", nil).Want(t, 200).JSON(t, &k)
+			if slices.ContainsFunc(k.Nodes, func(n api.ErasureNode) bool { return n.Down != nil }) {
+				t.Errorf("the standby is taken for a member that is down: %+v", k.Nodes)
 			}
 			testwait.For(t, "the removal", func() bool { return n.Home.Admin.Do(t, "DELETE", "/v1/backup/standbys/"+s.id, nil).Status == 200 })
 			awaitNote(func() bool { return strings.Contains(note, "\nremoved "+s.id+" 2") })
@@ -413,10 +448,18 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	rename(t, mounts+".cut", mounts)
 	s.awaitAll(t, n)
 
+	// The cluster writes a damaged picture again.
+	s.stop()
+	losePicture(t, n, s)
+	s.start(t)
+	s.awaitAll(t, n)
+
 	// A new recovery secret needs init again.
 	own.Secret = newSecret(t)
 	n.Home.Admin.Do(t, "PUT", "/v1/backup/secret", appliancetest.JSON(map[string]string{"secret": own.Secret})).Want(t, 200)
-	s.awaitProblem(t, "recovery secret was changed")
+	if status := s.awaitProblem(t, "recovery secret was changed"); status.Obstacle == "" {
+		t.Errorf("the status offers a promotion: %+v", status)
+	}
 	s.approve(t, backup.OldSiteIsolated, people[:]...)
 	s.refuses(t, offline.PromoteOptions{}, "recovery secret was changed")
 	s.stop()
@@ -454,12 +497,28 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 // finds the fence before it serves.
 func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	n, people := withApprovers(t, appliancetest.Port())
-	session := n.Home.Key(t, access.Operator).Create(t)
+	session := n.Home.Key(t, access.Operator).Filled(t)
 	s := newSite(t, n)
 	s.awaitAll(t, n)
 	if err := n.End(); err != nil {
 		t.Fatal(err)
 	}
+
+	// A damaged picture holds up the promotion until it is repaired.
+	s.stop()
+	intact := filepath.Join(t.TempDir(), "intact")
+	if err := os.CopyFS(intact, os.DirFS(n.from.Target)); err != nil {
+		t.Fatal(err)
+	}
+	damaged := losePicture(t, n, s)
+	s.start(t)
+	if status := s.await(t, func(s *offline.StandbyStatus) bool { return s.PicturesLost == 1 }); status.Problem == "" {
+		t.Errorf("%+v", status)
+	}
+	s.approve(t, backup.OldSiteStopped, people[:]...)
+	s.refuses(t, offline.PromoteOptions{}, "1 picture is damaged or missing")
+	rename(t, filepath.Join(intact, strings.TrimPrefix(damaged, n.from.Target)), damaged)
+
 	occupied := filepath.Join(s.Data, "node.json")
 	if err := os.MkdirAll(filepath.Join(occupied, "in the way"), 0o700); err != nil {
 		t.Fatal(err)
@@ -476,7 +535,7 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 	promoted := s.openNode(t, n)
 	promoted.At(n.Home.Key(t, access.Operator)).Do(t, "GET", "/v1/sessions/"+session, nil).Want(t, 200)
 	promoted.until(t)
-	mustVerify(t, n.from, 0)
+	mustVerify(t, n.from, 2)
 
 	old, err := appliance.New(n.Configuration())
 	if err == nil {

@@ -131,6 +131,8 @@ type ErasureStatus struct {
 	Keys, Backup  time.Time
 	Wiped, Nodes  int
 	FormerStorage int  // disks and backups out of use that may hold a copy
+	TierPending   bool // encrypted pictures may wait to be deleted from the storage tier
+	FormerTiers   int  // abandoned targets of the storage tier that may hold encrypted pictures
 	Copy          bool // the cluster came from a trial restore, so FormerStorage counts production's
 }
 

@@ -2179,7 +2179,7 @@ type ErasureCertificate struct {
 	// BackupUntil Until then the backups in use may still contain a copy of these keys; absent: there is none, or the keys are not destroyed yet
 	BackupUntil *time.Time `json:"backup_until,omitempty"`
 
-	// Complete `true`: nothing is pending on a node or in a backup that is in use. It does not cover `removed_nodes` and `former_backups`
+	// Complete `true`: nothing is pending on a node, in the storage tier or in a backup that is in use. It does not cover `removed_nodes`, `former_backups` and `former_tiers`
 	Complete bool `json:"complete"`
 
 	// Copy `true`: the cluster was restored with `--copy`, and the erasure does not reach production. `removed_nodes` and `former_backups` are then absent, because they would list production's disks and backups
@@ -2190,7 +2190,10 @@ type ErasureCertificate struct {
 
 	// FormerBackups Backups that are no longer written and may contain a copy of the keys, which never expires: they must be deleted
 	FormerBackups *[]ErasureBackup `json:"former_backups,omitempty"`
-	IssuedAt      time.Time        `json:"issued_at"`
+
+	// FormerTiers When the cluster gave up targets of the storage tier that may still hold encrypted pictures of the person. The destruction of the keys makes them unreadable
+	FormerTiers *[]time.Time `json:"former_tiers,omitempty"`
+	IssuedAt    time.Time    `json:"issued_at"`
 
 	// KeysDestroyedAt The keys that could open an old copy were destroyed; absent: not yet
 	KeysDestroyedAt *time.Time `json:"keys_destroyed_at,omitempty"`
@@ -2204,6 +2207,9 @@ type ErasureCertificate struct {
 	// RemovedNodes Disks that went out of use, at this time, while they may have had the person's keys: they must be wiped
 	RemovedNodes *[]ErasureNode `json:"removed_nodes,omitempty"`
 	Subject      string         `json:"subject"`
+
+	// TierPending `true`: encrypted pictures of the person may still wait to be deleted from the storage tier
+	TierPending *bool `json:"tier_pending,omitempty"`
 }
 
 // ErasureNode defines model for ErasureNode.
@@ -2216,7 +2222,7 @@ type ErasureNode struct {
 	Name *string `json:"name,omitempty"`
 	Node string  `json:"node"`
 
-	// Replaced `true`: a restore replaced this disk, and the node's id went to the new one
+	// Replaced `true`: a restore or the promotion of a standby replaced this disk, and the node's id went to the new server, which must not be wiped
 	Replaced *bool `json:"replaced,omitempty"`
 }
 

@@ -6600,10 +6600,12 @@ components:
         erased_at: {type: string, format: date-time, description: "Records and pictures were deleted, and access was refused"}
         keys_destroyed_at: {type: string, format: date-time, description: "The keys that could open an old copy were destroyed; absent: not yet"}
         backup_until: {type: string, format: date-time, description: "Until then the backups in use may still contain a copy of these keys; absent: there is none, or the keys are not destroyed yet"}
-        complete: {type: boolean, description: "`true`: nothing is pending on a node or in a backup that is in use. It does not cover `removed_nodes` and `former_backups`"}
+        complete: {type: boolean, description: "`true`: nothing is pending on a node, in the storage tier or in a backup that is in use. It does not cover `removed_nodes`, `former_backups` and `former_tiers`"}
         nodes: {type: array, items: {$ref: "#/components/schemas/ErasureNode"}, description: The members of the cluster}
         removed_nodes: {type: array, items: {$ref: "#/components/schemas/ErasureNode"}, description: "Disks that went out of use, at this time, while they may have had the person's keys: they must be wiped"}
         former_backups: {type: array, items: {$ref: "#/components/schemas/ErasureBackup"}, description: "Backups that are no longer written and may contain a copy of the keys, which never expires: they must be deleted"}
+        tier_pending: {type: boolean, description: "`true`: encrypted pictures of the person may still wait to be deleted from the storage tier"}
+        former_tiers: {type: array, items: {type: string, format: date-time}, description: "When the cluster gave up targets of the storage tier that may still hold encrypted pictures of the person. The destruction of the keys makes them unreadable"}
         copy: {type: boolean, description: "`true`: the cluster was restored with `--copy`, and the erasure does not reach production. `removed_nodes` and `former_backups` are then absent, because they would list production's disks and backups"}
         note: {type: string, description: "Signed text (docs/spec/audit-bundle.md)"}
     ErasureNode:
@@ -6613,7 +6615,7 @@ components:
         node: {type: string}
         name: {type: string}
         at: {type: string, format: date-time, description: "Absent: still pending"}
-        replaced: {type: boolean, description: "`true`: a restore replaced this disk, and the node's id went to the new one"}
+        replaced: {type: boolean, description: "`true`: a restore or the promotion of a standby replaced this disk, and the node's id went to the new server, which must not be wiped"}
         down: {type: boolean, description: "`true`: the member is pending and does not respond"}
     TenantExport:
       type: object

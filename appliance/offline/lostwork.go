@@ -33,6 +33,8 @@ type LostWork struct {
 	// Last is the node's last entry. Of several nodes' lists, the one with the highest is complete.
 	Last  uint64     `json:"last_index"`
 	Items []WorkItem `json:"items"`
+	// Tenants holds the names of the node's tenants, keyed by ID.
+	Tenants map[string]string `json:"tenants"`
 	// Incomplete says why the end of the node's log could not be read.
 	Incomplete string `json:"incomplete,omitempty"`
 }
@@ -61,11 +63,18 @@ func isWork(a audit.Action) bool {
 // FindLostWork lists the events of a state's audit logs that entries after index have caused.
 func FindLostWork(ctx context.Context, s *state.State, after uint64) (*LostWork, error) {
 	var logs []string
-	w := &LostWork{After: after, Items: []WorkItem{}}
+	w := &LostWork{After: after, Items: []WorkItem{}, Tenants: map[string]string{}}
 	var founded *command.Found
 	err := s.View(func(v *state.View) (err error) {
 		if founded, err = v.BootstrapRecord(); err != nil {
 			return err
+		}
+		tenants, err := v.TenantRecords()
+		if err != nil {
+			return err
+		}
+		for _, t := range tenants {
+			w.Tenants[t.Id] = t.Name
 		}
 		w.Last = v.Index()
 		logs, err = v.AllLogs()
@@ -131,6 +140,27 @@ func (w *LostWork) AddUnapplied(e state.Entry) error {
 				ObjectType: event.ObjectType, Object: event.ObjectId, Subject: event.Subject, Unconfirmed: true})
 		}
 	}
+	return nil
+}
+
+// KeepTenant removes the work of all but the tenant with this ID or name. It refuses an unknown tenant, whose empty
+// list would say that nothing was lost.
+func (w *LostWork) KeepTenant(tenant string) error {
+	if _, known := w.Tenants[tenant]; !known && !slices.ContainsFunc(w.Items, func(item WorkItem) bool { return item.Tenant == tenant }) {
+		var named []string
+		for id, name := range w.Tenants {
+			if name == tenant {
+				named = append(named, id)
+			}
+		}
+		if slices.Sort(named); len(named) == 0 {
+			return fmt.Errorf("unknown tenant %.100q: give a tenant's ID or exact name; without --tenant, the list shows the IDs", tenant)
+		} else if len(named) > 1 {
+			return fmt.Errorf("several tenants have the name %.100q: give one of the IDs %s", tenant, strings.Join(named, ", "))
+		}
+		tenant = named[0]
+	}
+	w.Items = slices.DeleteFunc(w.Items, func(item WorkItem) bool { return item.Tenant != tenant })
 	return nil
 }
 

@@ -387,46 +387,6 @@ func (o *openedBackup) takeOver(ctx context.Context, s *rebuiltState, epoch uint
 	return nil
 }
 
-// configureBackups makes the source the cluster's first backup. The backup is enabled if it is taken over;
-// otherwise it is only used to fetch pictures. A second backup is disabled, because it was not watched and
-// may belong to production. configureBackups returns the address of the enabled backup that was not the
-// source, if any.
-func (o *openedBackup) configureBackups(s *rebuiltState, acts *offlineCommands, enable bool) (other string, err error) {
-	var both state.Backups
-	if err := s.View(func(v *state.View) (err error) { both, err = v.Backups(); return err }); err != nil {
-		return "", err
-	}
-	to := o.targets()
-	for _, l := range []*backup.Location{&to.Data, &to.Keys} {
-		if !l.IsRemote() {
-			if l.Address, err = filepath.Abs(l.Address); err != nil {
-				return "", err
-			}
-		}
-	}
-	row, err := to.Row(s.keys, o.archive.Key(), o.secret)
-	if err != nil {
-		return "", err
-	}
-	if enable {
-		row.EnabledNs = acts.now.UnixNano()
-	}
-	if o.secretChanged {
-		row.SecretChangedNs = acts.now.UnixNano()
-	}
-	if both[1].GetEnabledNs() != 0 {
-		if other = both[1].Target; other == row.Target {
-			other = ""
-			if both[0].EnabledNs != 0 {
-				other = both[0].Target
-			}
-		}
-		acts.add(command.Type_SET_BACKUP, &command.SetBackup{Second: true, Disable: true}, offlineEvent(audit.BackupDisable, "backup", "", acts.now))
-	}
-	acts.add(command.Type_SET_BACKUP, &command.SetBackup{Backup: row}, offlineEvent(audit.BackupCreate, "backup", "", acts.now))
-	return other, nil
-}
-
 // issueCertificate issues a new certificate to the node and returns the SHA-256 of its key.
 func (r *RestoreOptions) issueCertificate(s *rebuiltState, f *datadir.NodeFile, now time.Time) ([]byte, error) {
 	var row *command.Authority

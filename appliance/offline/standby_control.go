@@ -138,6 +138,10 @@ func callStandby[Out any](ctx context.Context, dir, command string, in any) (*Ou
 	case errors.Is(err, fs.ErrPermission):
 		return nil, fmt.Errorf("this user may not open %s: run the command as the standby's user, or as root", dir)
 	case errors.Is(err, fs.ErrNotExist) && !datadir.IsStandby(dir):
+		if f, _ := ReadFence(dir); f != nil {
+			return nil, fmt.Errorf("%w in %s: its node was stopped for good when the standby %s was promoted, at %s; "+
+				"'gatehouse standby lost' lists its lost work", ErrStandbyStopped, dir, f.Standby, f.At.Format(time.RFC3339))
+		}
 		return nil, fmt.Errorf("%w in %s, which is not a standby's directory: check --data", ErrStandbyStopped, dir)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, unix.ECONNREFUSED):
 		return nil, fmt.Errorf("%w in %s: start it with 'gatehouse standby'", ErrStandbyStopped, dir)

@@ -26,16 +26,16 @@ const (
 // goroutine, so that years of pictures do not hold up the log.
 type standbyPictures struct {
 	mu      sync.Mutex
-	changed map[string]bool // the state has begun or ceased to reference them
-	absent  map[string]bool // the backup had no intact copy
-	scan    bool            // all pictures are to be compared with the state
-	backlog int             // pictures that the running scan has yet to fetch
+	changed map[string]bool    // the state has begun or ceased to reference them
+	absent  map[string]absence // the backup had no intact copy
+	scan    bool               // all pictures are to be compared with the state
+	backlog int                // pictures that the running scan has yet to fetch
 	counted bool
 	err     error
 }
 
 func (p *standbyPictures) init() {
-	p.changed, p.absent, p.scan = map[string]bool{}, map[string]bool{}, true
+	p.changed, p.absent, p.scan = map[string]bool{}, map[string]absence{}, true
 }
 
 func (p *standbyPictures) locked(do func()) {
@@ -64,13 +64,16 @@ func (s *Standby) runPictures(ctx context.Context) {
 	p := &s.pictures
 	for round := 1; ; round++ {
 		var scan bool
+		var retry []string
 		p.locked(func() {
 			if scan, p.scan = p.scan, false; round%slowRounds == 0 { // the cluster may have written them since
-				maps.Copy(p.changed, p.absent)
-				clear(p.absent)
+				retry = slices.Collect(maps.Keys(p.absent))
 			}
 		})
 		err := s.syncChangedPictures(ctx)
+		if err == nil {
+			err = s.syncPictures(ctx, retry)
+		}
 		if err == nil && scan {
 			err = s.scanPictures(ctx)
 		}
@@ -181,31 +184,29 @@ func (s *Standby) syncPictures(ctx context.Context, names []string) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			absent, err := s.syncPicture(ctx, name)
-			s.pictures.locked(func() {
-				if delete(s.pictures.absent, name); absent {
-					s.pictures.absent[name] = true
-				}
-			})
-			return err
+			fault, err := s.syncPicture(ctx, name)
+			if err != nil {
+				return err
+			}
+			return s.notePicture(name, fault)
 		})
 	}
 	return fetches.Wait()
 }
 
-// syncPicture fetches or deletes one picture, and reports whether it is needed and the backup has no intact copy.
-func (s *Standby) syncPicture(ctx context.Context, name string) (absent bool, err error) {
+// syncPicture fetches or deletes one picture. If it is needed and the backup has no intact copy, fault says why.
+func (s *Standby) syncPicture(ctx context.Context, name string) (fault, err error) {
 	if wanted, err := s.dropUnlessWanted(name); err != nil || !wanted {
-		return false, err
+		return nil, err
 	}
 	if _, has, err := s.blobs.Exists(name); err != nil || has {
-		return false, err
+		return nil, err
 	}
 	err = s.backup.archive.ReadPicture(ctx, name, func(f backup.File) error { return s.blobs.Import(ctx, name, f, f.Size) })
 	if backup.IsDataLoss(err) || errors.Is(err, blob.ErrMismatch) || errors.Is(err, blob.ErrEmpty) {
-		return true, nil
+		return err, nil
 	}
-	return false, err
+	return nil, err
 }
 
 func (s *Standby) dropUnlessWanted(name string) (wanted bool, err error) {

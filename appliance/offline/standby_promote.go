@@ -129,6 +129,11 @@ func (s *Standby) decidePromotion(ctx context.Context, opts PromoteOptions) (*pr
 	if err := s.checkActivePack(ctx, opts); err != nil {
 		return nil, err
 	}
+	if p.Detached == "" && !opts.AcceptLoss {
+		if err := s.checkNoLostPictures(ctx); err != nil {
+			return nil, err
+		}
+	}
 	p.Branch, p.LastHeartbeat = at.Branch, at.heartbeatAt.UTC()
 	p.Fence = backup.Fence{Cluster: s.file.Cluster, Epoch: max(at.Branch, s.follower.begun) + 1, Standby: s.file.ID, Index: at.Index, Until: at.Until,
 		At: s.Now().UTC(), Approvals: pair}
@@ -184,9 +189,9 @@ func (s *Standby) checkActivePack(ctx context.Context, opts PromoteOptions) erro
 		return err
 	}
 	for _, name := range m.GetActive().GetBlobs() {
-		if absent, err := s.syncPicture(ctx, name); absent || err != nil {
+		if fault, err := s.syncPicture(ctx, name); fault != nil || err != nil {
 			return fmt.Errorf("the standby lacks a file of the active model pack %s (%w): promote with --accept-loss, and start the node with --models FILE",
-				m.Active.Name, cmp.Or(err, backup.ErrMissing))
+				m.Active.Name, cmp.Or(err, fault))
 		}
 	}
 	return nil

@@ -38,12 +38,17 @@ type StandbyStatus struct {
 	// PicturesCounted is set once PicturesMissing covers all pictures.
 	PicturesCounted bool              `json:"pictures_counted"`
 	Approvals       []PendingApproval `json:"approvals"`
+	// NotApproved says why Approvals do not allow a promotion, if they do not.
+	NotApproved string `json:"not_approved,omitempty"`
+	// Obstacle says why a promotion would be refused whoever approves it, also with AcceptLoss.
+	Obstacle string `json:"obstacle,omitempty"`
 }
 
 // standbyProgress is what the rounds have found out. Its times are by the standby's clock.
 type standbyProgress struct {
 	backup.StandbyReport
 	caughtUp    bool
+	untrusted   bool
 	pulse       map[string]string // the heartbeats last read; nil before the first
 	activeAt    time.Time         // when the backup last changed, or the standby started
 	heartbeatAt time.Time         // when a heartbeat was last seen to change
@@ -79,6 +84,7 @@ func (s *Standby) notePosition() error {
 			p.currentAt = now
 		}
 	}
+	p.untrusted = s.file.Untrusted
 	p.Branch, p.Index, p.Until, p.WipedUntil = branch, index, until, s.file.WipedUntil
 	return nil
 }
@@ -152,6 +158,17 @@ func (s *Standby) Status() (*StandbyStatus, error) {
 	out.PicturesMissing, out.PicturesCounted, pictureErr = s.pictures.status()
 	if err := cmp.Or(p.reportErr, pictureErr); err != nil && out.Problem == "" {
 		out.Problem = err.Error()
+	}
+	if out.PicturesLost, out.NeedsPictures = s.lostPictures(); out.PicturesLost > 0 && out.Problem == "" {
+		out.Problem = describeLostPictures(out.PicturesLost) + ": the standby has asked the cluster for a repair"
+	}
+	if err := s.checkSecret(); err != nil {
+		out.Obstacle = err.Error()
+	} else if p.untrusted {
+		out.Obstacle = "the standby's state did not pass its check, and has not been rebuilt yet"
+	}
+	if _, err := s.approvedPair(); err != nil {
+		out.NotApproved = err.Error()
 	}
 	return out, s.state.View(func(v *state.View) (err error) { out.Approvers, err = hasTwoApprovers(v, now); return err })
 }

@@ -28,6 +28,11 @@ type Certificate struct {
 	// FormerBackups holds the time of retirement of each backup that was retired with a copy of the keys.
 	// Such copies never expire.
 	FormerBackups []time.Time
+	// TierPending is set while encrypted pictures of the subject may wait to be deleted from the storage tier.
+	TierPending bool
+	// FormerTiers holds the time at which the cluster gave up each target of the storage tier that may still hold
+	// encrypted pictures of the subject. The destruction of the keys makes them unreadable.
+	FormerTiers []time.Time
 	// Exports lists the exports of the tenant that may hold the subject's data and key. No erasure reaches them.
 	Exports []TenantExportCopy
 }
@@ -51,15 +56,15 @@ const (
 	maxCleared = 1000
 )
 
-// Complete reports whether the erasure is finished on all cluster members and in all active backups. The
-// operator must destroy retired disks and retired backups.
+// Complete reports whether the erasure is finished on all cluster members, in the storage tier and in all active
+// backups. The operator must destroy retired disks and retired backups.
 func (c *Certificate) Complete() bool {
 	for _, n := range c.Nodes {
 		if n.At.IsZero() {
 			return false
 		}
 	}
-	return !c.Keys.IsZero() && !c.Issued.Before(c.Backup)
+	return !c.Keys.IsZero() && !c.TierPending && !c.Issued.Before(c.Backup)
 }
 
 // Text returns the text that is signed (see docs/spec/audit-bundle.md).
@@ -78,6 +83,12 @@ func (c *Certificate) Text() string {
 	}
 	for _, at := range c.FormerBackups {
 		fmt.Fprintf(&w, "former-backup %s\n", formatCertificateTime(at))
+	}
+	if c.TierPending {
+		fmt.Fprintf(&w, "tier %s\n", pending)
+	}
+	for _, at := range c.FormerTiers {
+		fmt.Fprintf(&w, "former-tier %s\n", formatCertificateTime(at))
 	}
 	for _, e := range c.Exports {
 		fmt.Fprintf(&w, "export %s %s\n", e.ID, formatCertificateTime(e.At))
@@ -139,6 +150,12 @@ func (c *Certificate) parseField(name, value, what, at string, two bool) (err er
 		var since time.Time
 		since, err = parseCertificateTime(value)
 		c.FormerBackups = append(c.FormerBackups, since)
+	case "tier":
+		c.TierPending = true
+	case "former-tier":
+		var since time.Time
+		since, err = parseCertificateTime(value)
+		c.FormerTiers = append(c.FormerTiers, since)
 	case "export":
 		e := TenantExportCopy{ID: what}
 		e.At, err = time.Parse(time.RFC3339, at)

@@ -64,6 +64,18 @@ func TestCertificateWithFormerBackups(t *testing.T) {
 	}
 }
 
+func TestCertificateWithTiers(t *testing.T) {
+	c := certificate()
+	want := c.Text() + "tier pending\nformer-tier 2026-12-23T01:00:00Z\n"
+	c.TierPending, c.FormerTiers = true, []time.Time{c.Erased}
+	if got, err := audit.ParseCertificate(want); err != nil || !reflect.DeepEqual(got, c) {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if c.Nodes, c.Backup = nil, c.Issued; c.Complete() {
+		t.Error("complete although the tier is pending")
+	}
+}
+
 func FuzzParseCertificate(f *testing.F) {
 	f.Add(certificate().Text())
 	f.Add("gatehouse erasure 1\nnode x pending\n")

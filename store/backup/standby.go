@@ -6,12 +6,16 @@ import (
 	"encoding/json"
 	"io"
 	"path"
+	"slices"
 	"time"
 
 	"gatehouse/store/id"
 )
 
 const standbyFolder = "standby"
+
+// MaxNeededPictures limits the pictures that one report names to about a quarter of its maximum size.
+const MaxNeededPictures = 256
 
 // StandbyReport is the status that a standby leaves in the archive for the cluster that it follows. It is a
 // piece, so only a holder of the archive key can write one.
@@ -25,6 +29,10 @@ type StandbyReport struct {
 	// LagSeconds is the time since it last had everything that a running cluster had backed up.
 	LagSeconds      float64 `json:"lag_seconds"`
 	PicturesMissing int     `json:"pictures_missing"`
+	// PicturesLost counts those of them that are damaged in the backup, or long overdue there.
+	PicturesLost int `json:"pictures_lost"`
+	// NeedsPictures asks the cluster to write some of the lost pictures again, at most MaxNeededPictures.
+	NeedsPictures []string `json:"needs_pictures,omitempty"`
 	// WipedUntil is the entry up to which it has nothing left of erased subjects.
 	WipedUntil uint64 `json:"wiped_until"`
 	// Approvers reports whether two credentials exist that may promote it together.
@@ -57,6 +65,7 @@ func (a *Archive) ReadStandbyReports(ctx context.Context) (all []*StandbyReport,
 			return nil, err
 		}
 		if r := new(StandbyReport); err == nil && json.Unmarshal(b, r) == nil && r.ID == e.Name {
+			r.NeedsPictures = slices.DeleteFunc(r.NeedsPictures, func(name string) bool { return !isPictureName(name) })
 			all = append(all, r)
 		}
 	}

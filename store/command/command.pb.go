@@ -14200,6 +14200,7 @@ type Tier struct {
 	Last          uint32                 `protobuf:"varint,3,opt,name=last,proto3" json:"last,omitempty"`                      // the highest number given so far
 	AfterNs       int64                  `protobuf:"varint,4,opt,name=after_ns,json=afterNs,proto3" json:"after_ns,omitempty"` // how long after the end of its session a picture moves
 	Revision      uint64                 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`              // the entry of the last SET_TIER
+	Abandoned     []*AbandonedTier       `protobuf:"bytes,6,rep,name=abandoned,proto3" json:"abandoned,omitempty"`             // the oldest first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14269,6 +14270,66 @@ func (x *Tier) GetRevision() uint64 {
 	return 0
 }
 
+func (x *Tier) GetAbandoned() []*AbandonedTier {
+	if x != nil {
+		return x.Abandoned
+	}
+	return nil
+}
+
+// AbandonedTier records that the cluster has stopped deleting from a target.
+type AbandonedTier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	AtNs          int64                  `protobuf:"varint,1,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	UndeletedFrom uint64                 `protobuf:"varint,2,opt,name=undeleted_from,json=undeletedFrom,proto3" json:"undeleted_from,omitempty"` // the pictures that this entry or a later one has released may remain there
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AbandonedTier) Reset() {
+	*x = AbandonedTier{}
+	mi := &file_command_proto_msgTypes[185]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AbandonedTier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AbandonedTier) ProtoMessage() {}
+
+func (x *AbandonedTier) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[185]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AbandonedTier.ProtoReflect.Descriptor instead.
+func (*AbandonedTier) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{185}
+}
+
+func (x *AbandonedTier) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *AbandonedTier) GetUndeletedFrom() uint64 {
+	if x != nil {
+		return x.UndeletedFrom
+	}
+	return 0
+}
+
 // TierTarget is a folder or a store that holds pictures.
 type TierTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -14283,7 +14344,7 @@ type TierTarget struct {
 
 func (x *TierTarget) Reset() {
 	*x = TierTarget{}
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14295,7 +14356,7 @@ func (x *TierTarget) String() string {
 func (*TierTarget) ProtoMessage() {}
 
 func (x *TierTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[185]
+	mi := &file_command_proto_msgTypes[186]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14308,7 +14369,7 @@ func (x *TierTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierTarget.ProtoReflect.Descriptor instead.
 func (*TierTarget) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{185}
+	return file_command_proto_rawDescGZIP(), []int{186}
 }
 
 func (x *TierTarget) GetNumber() uint32 {
@@ -14357,7 +14418,7 @@ type TierBatch struct {
 
 func (x *TierBatch) Reset() {
 	*x = TierBatch{}
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14369,7 +14430,7 @@ func (x *TierBatch) String() string {
 func (*TierBatch) ProtoMessage() {}
 
 func (x *TierBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[186]
+	mi := &file_command_proto_msgTypes[187]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14382,7 +14443,7 @@ func (x *TierBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierBatch.ProtoReflect.Descriptor instead.
 func (*TierBatch) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{186}
+	return file_command_proto_rawDescGZIP(), []int{187}
 }
 
 func (x *TierBatch) GetTarget() uint32 {
@@ -14410,7 +14471,7 @@ type TieredBlob struct {
 
 func (x *TieredBlob) Reset() {
 	*x = TieredBlob{}
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14422,7 +14483,7 @@ func (x *TieredBlob) String() string {
 func (*TieredBlob) ProtoMessage() {}
 
 func (x *TieredBlob) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[187]
+	mi := &file_command_proto_msgTypes[188]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14435,7 +14496,7 @@ func (x *TieredBlob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TieredBlob.ProtoReflect.Descriptor instead.
 func (*TieredBlob) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{187}
+	return file_command_proto_rawDescGZIP(), []int{188}
 }
 
 func (x *TieredBlob) GetTarget() uint32 {
@@ -14457,14 +14518,15 @@ type TierUsage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pictures      int64                  `protobuf:"varint,1,opt,name=pictures,proto3" json:"pictures,omitempty"`
 	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Deletions     int64                  `protobuf:"varint,3,opt,name=deletions,proto3" json:"deletions,omitempty"` // pictures that wait to be deleted from it
+	Deletions     int64                  `protobuf:"varint,3,opt,name=deletions,proto3" json:"deletions,omitempty"`                              // pictures that wait to be deleted from it
+	DeletionsFrom uint64                 `protobuf:"varint,4,opt,name=deletions_from,json=deletionsFrom,proto3" json:"deletions_from,omitempty"` // the entry since which deletions has not been 0
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TierUsage) Reset() {
 	*x = TierUsage{}
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14476,7 +14538,7 @@ func (x *TierUsage) String() string {
 func (*TierUsage) ProtoMessage() {}
 
 func (x *TierUsage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[188]
+	mi := &file_command_proto_msgTypes[189]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14489,7 +14551,7 @@ func (x *TierUsage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierUsage.ProtoReflect.Descriptor instead.
 func (*TierUsage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{188}
+	return file_command_proto_rawDescGZIP(), []int{189}
 }
 
 func (x *TierUsage) GetPictures() int64 {
@@ -14513,6 +14575,13 @@ func (x *TierUsage) GetDeletions() int64 {
 	return 0
 }
 
+func (x *TierUsage) GetDeletionsFrom() uint64 {
+	if x != nil {
+		return x.DeletionsFrom
+	}
+	return 0
+}
+
 // TierReport is what the leader last had to say about the tier.
 type TierReport struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -14526,7 +14595,7 @@ type TierReport struct {
 
 func (x *TierReport) Reset() {
 	*x = TierReport{}
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14538,7 +14607,7 @@ func (x *TierReport) String() string {
 func (*TierReport) ProtoMessage() {}
 
 func (x *TierReport) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[189]
+	mi := &file_command_proto_msgTypes[190]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14551,7 +14620,7 @@ func (x *TierReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TierReport.ProtoReflect.Descriptor instead.
 func (*TierReport) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{189}
+	return file_command_proto_rawDescGZIP(), []int{190}
 }
 
 func (x *TierReport) GetProblem() string {
@@ -14598,7 +14667,7 @@ type Standby struct {
 
 func (x *Standby) Reset() {
 	*x = Standby{}
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14610,7 +14679,7 @@ func (x *Standby) String() string {
 func (*Standby) ProtoMessage() {}
 
 func (x *Standby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[190]
+	mi := &file_command_proto_msgTypes[191]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14623,7 +14692,7 @@ func (x *Standby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standby.ProtoReflect.Descriptor instead.
 func (*Standby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{190}
+	return file_command_proto_rawDescGZIP(), []int{191}
 }
 
 func (x *Standby) GetId() string {
@@ -14684,7 +14753,7 @@ type Standbys struct {
 
 func (x *Standbys) Reset() {
 	*x = Standbys{}
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14696,7 +14765,7 @@ func (x *Standbys) String() string {
 func (*Standbys) ProtoMessage() {}
 
 func (x *Standbys) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[191]
+	mi := &file_command_proto_msgTypes[192]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14709,7 +14778,7 @@ func (x *Standbys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standbys.ProtoReflect.Descriptor instead.
 func (*Standbys) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{191}
+	return file_command_proto_rawDescGZIP(), []int{192}
 }
 
 func (x *Standbys) GetAll() []*Standby {
@@ -14730,7 +14799,7 @@ type NoteStandby struct {
 
 func (x *NoteStandby) Reset() {
 	*x = NoteStandby{}
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14742,7 +14811,7 @@ func (x *NoteStandby) String() string {
 func (*NoteStandby) ProtoMessage() {}
 
 func (x *NoteStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[192]
+	mi := &file_command_proto_msgTypes[193]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14755,7 +14824,7 @@ func (x *NoteStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteStandby.ProtoReflect.Descriptor instead.
 func (*NoteStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{192}
+	return file_command_proto_rawDescGZIP(), []int{193}
 }
 
 func (x *NoteStandby) GetId() string {
@@ -14790,7 +14859,7 @@ type RemoveStandby struct {
 
 func (x *RemoveStandby) Reset() {
 	*x = RemoveStandby{}
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14802,7 +14871,7 @@ func (x *RemoveStandby) String() string {
 func (*RemoveStandby) ProtoMessage() {}
 
 func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[193]
+	mi := &file_command_proto_msgTypes[194]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14815,7 +14884,7 @@ func (x *RemoveStandby) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveStandby.ProtoReflect.Descriptor instead.
 func (*RemoveStandby) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{193}
+	return file_command_proto_rawDescGZIP(), []int{194}
 }
 
 func (x *RemoveStandby) GetId() string {
@@ -14849,7 +14918,7 @@ type Fence struct {
 
 func (x *Fence) Reset() {
 	*x = Fence{}
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14861,7 +14930,7 @@ func (x *Fence) String() string {
 func (*Fence) ProtoMessage() {}
 
 func (x *Fence) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[194]
+	mi := &file_command_proto_msgTypes[195]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14874,7 +14943,7 @@ func (x *Fence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fence.ProtoReflect.Descriptor instead.
 func (*Fence) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{194}
+	return file_command_proto_rawDescGZIP(), []int{195}
 }
 
 func (x *Fence) GetEpoch() uint64 {
@@ -14895,15 +14964,16 @@ func (x *Fence) GetNote() []byte {
 type SetBackup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Backup        *Backup                `protobuf:"bytes,1,opt,name=backup,proto3" json:"backup,omitempty"`
-	Second        bool                   `protobuf:"varint,2,opt,name=second,proto3" json:"second,omitempty"`   // the command is about the second backup
-	Disable       bool                   `protobuf:"varint,3,opt,name=disable,proto3" json:"disable,omitempty"` // given instead of a backup
+	Second        bool                   `protobuf:"varint,2,opt,name=second,proto3" json:"second,omitempty"`              // the command is about the second backup
+	Disable       bool                   `protobuf:"varint,3,opt,name=disable,proto3" json:"disable,omitempty"`            // given instead of a backup
+	SameAs        string                 `protobuf:"bytes,4,opt,name=same_as,json=sameAs,proto3" json:"same_as,omitempty"` // the key target under which the cluster has known this backup; it is not retired
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SetBackup) Reset() {
 	*x = SetBackup{}
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14915,7 +14985,7 @@ func (x *SetBackup) String() string {
 func (*SetBackup) ProtoMessage() {}
 
 func (x *SetBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[195]
+	mi := &file_command_proto_msgTypes[196]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14928,7 +14998,7 @@ func (x *SetBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetBackup.ProtoReflect.Descriptor instead.
 func (*SetBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{195}
+	return file_command_proto_rawDescGZIP(), []int{196}
 }
 
 func (x *SetBackup) GetBackup() *Backup {
@@ -14952,6 +15022,13 @@ func (x *SetBackup) GetDisable() bool {
 	return false
 }
 
+func (x *SetBackup) GetSameAs() string {
+	if x != nil {
+		return x.SameAs
+	}
+	return ""
+}
+
 // Backup is an archive of the cluster.
 type Backup struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -14968,7 +15045,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -14980,7 +15057,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[196]
+	mi := &file_command_proto_msgTypes[197]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -14993,7 +15070,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{196}
+	return file_command_proto_rawDescGZIP(), []int{197}
 }
 
 func (x *Backup) GetTarget() string {
@@ -15057,7 +15134,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15069,7 +15146,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[198]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15082,7 +15159,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{198}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -15108,7 +15185,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15120,7 +15197,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15133,7 +15210,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -15155,7 +15232,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15167,7 +15244,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15180,7 +15257,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -15217,7 +15294,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15229,7 +15306,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15242,7 +15319,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -15282,7 +15359,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15294,7 +15371,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15307,7 +15384,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -15368,7 +15445,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15380,7 +15457,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15393,7 +15470,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -15412,7 +15489,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15424,7 +15501,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15437,7 +15514,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -15463,7 +15540,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15475,7 +15552,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15488,7 +15565,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *Hold) GetTenant() string {
@@ -15551,7 +15628,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15563,7 +15640,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15576,7 +15653,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -15623,7 +15700,7 @@ type Policy struct {
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15635,7 +15712,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15648,7 +15725,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Policy) GetTenant() string {
@@ -15755,7 +15832,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15767,7 +15844,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15780,7 +15857,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *Connector) GetName() string {
@@ -15822,7 +15899,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15834,7 +15911,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15847,7 +15924,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -15876,7 +15953,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15888,7 +15965,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15901,7 +15978,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -15943,7 +16020,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15955,7 +16032,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15968,7 +16045,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -16049,7 +16126,7 @@ type Unpublished struct {
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16061,7 +16138,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16074,7 +16151,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -16133,7 +16210,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16145,7 +16222,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16158,7 +16235,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -16210,7 +16287,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16222,7 +16299,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16235,7 +16312,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Quota) GetTenant() string {
@@ -16286,7 +16363,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16298,7 +16375,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16311,7 +16388,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -16362,7 +16439,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16374,7 +16451,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16387,7 +16464,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *List) GetTenant() string {
@@ -16478,7 +16555,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16490,7 +16567,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16503,7 +16580,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -16531,7 +16608,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16543,7 +16620,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16556,7 +16633,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -16590,7 +16667,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16602,7 +16679,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16615,7 +16692,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -16692,7 +16769,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16704,7 +16781,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16717,7 +16794,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *Raised) GetSession() string {
@@ -16793,7 +16870,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16805,7 +16882,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16818,7 +16895,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -16860,7 +16937,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16872,7 +16949,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16885,7 +16962,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *ListVersion) GetId() string {
@@ -17061,7 +17138,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17073,7 +17150,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17086,7 +17163,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *ListFile) GetName() string {
@@ -17136,7 +17213,7 @@ type Judgement struct {
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17148,7 +17225,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17161,7 +17238,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -18472,13 +18549,17 @@ const file_command_proto_rawDesc = "" +
 	"\x06target\x18\x01 \x01(\v2\x1d.gatehouse.command.TierTargetR\x06target\x12\x19\n" +
 	"\bafter_ns\x18\x02 \x01(\x03R\aafterNs\x12\x18\n" +
 	"\adisable\x18\x03 \x01(\bR\adisable\x12\x16\n" +
-	"\x06forget\x18\x04 \x01(\rR\x06forget\"\xa4\x01\n" +
+	"\x06forget\x18\x04 \x01(\rR\x06forget\"\xe4\x01\n" +
 	"\x04Tier\x127\n" +
 	"\atargets\x18\x01 \x03(\v2\x1d.gatehouse.command.TierTargetR\atargets\x12\x18\n" +
 	"\acurrent\x18\x02 \x01(\rR\acurrent\x12\x12\n" +
 	"\x04last\x18\x03 \x01(\rR\x04last\x12\x19\n" +
 	"\bafter_ns\x18\x04 \x01(\x03R\aafterNs\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x04R\brevision\"\x82\x01\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\x12>\n" +
+	"\tabandoned\x18\x06 \x03(\v2 .gatehouse.command.AbandonedTierR\tabandoned\"K\n" +
+	"\rAbandonedTier\x12\x13\n" +
+	"\x05at_ns\x18\x01 \x01(\x03R\x04atNs\x12%\n" +
+	"\x0eundeleted_from\x18\x02 \x01(\x04R\rundeletedFrom\"\x82\x01\n" +
 	"\n" +
 	"TierTarget\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x0e\n" +
@@ -18492,11 +18573,12 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"TieredBlob\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\rR\x06target\x12\x16\n" +
-	"\x06stored\x18\x02 \x01(\x03R\x06stored\"[\n" +
+	"\x06stored\x18\x02 \x01(\x03R\x06stored\"\x82\x01\n" +
 	"\tTierUsage\x12\x1a\n" +
 	"\bpictures\x18\x01 \x01(\x03R\bpictures\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1c\n" +
-	"\tdeletions\x18\x03 \x01(\x03R\tdeletions\"w\n" +
+	"\tdeletions\x18\x03 \x01(\x03R\tdeletions\x12%\n" +
+	"\x0edeletions_from\x18\x04 \x01(\x04R\rdeletionsFrom\"w\n" +
 	"\n" +
 	"TierReport\x12\x18\n" +
 	"\aproblem\x18\x01 \x01(\tR\aproblem\x12\x1f\n" +
@@ -18527,11 +18609,12 @@ const file_command_proto_rawDesc = "" +
 	"\x0elast_report_ns\x18\x03 \x01(\x03R\flastReportNs\"1\n" +
 	"\x05Fence\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x12\n" +
-	"\x04note\x18\x02 \x01(\fR\x04note\"p\n" +
+	"\x04note\x18\x02 \x01(\fR\x04note\"\x89\x01\n" +
 	"\tSetBackup\x121\n" +
 	"\x06backup\x18\x01 \x01(\v2\x19.gatehouse.command.BackupR\x06backup\x12\x16\n" +
 	"\x06second\x18\x02 \x01(\bR\x06second\x12\x18\n" +
-	"\adisable\x18\x03 \x01(\bR\adisable\"\xc5\x01\n" +
+	"\adisable\x18\x03 \x01(\bR\adisable\x12\x17\n" +
+	"\asame_as\x18\x04 \x01(\tR\x06sameAs\"\xc5\x01\n" +
 	"\x06Backup\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x12\n" +
 	"\x04keys\x18\x02 \x01(\tR\x04keys\x12\x10\n" +
@@ -18894,7 +18977,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 229)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 230)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -19082,59 +19165,60 @@ var file_command_proto_goTypes = []any{
 	(*Group)(nil),                         // 183: gatehouse.command.Group
 	(*SetTier)(nil),                       // 184: gatehouse.command.SetTier
 	(*Tier)(nil),                          // 185: gatehouse.command.Tier
-	(*TierTarget)(nil),                    // 186: gatehouse.command.TierTarget
-	(*TierBatch)(nil),                     // 187: gatehouse.command.TierBatch
-	(*TieredBlob)(nil),                    // 188: gatehouse.command.TieredBlob
-	(*TierUsage)(nil),                     // 189: gatehouse.command.TierUsage
-	(*TierReport)(nil),                    // 190: gatehouse.command.TierReport
-	(*Standby)(nil),                       // 191: gatehouse.command.Standby
-	(*Standbys)(nil),                      // 192: gatehouse.command.Standbys
-	(*NoteStandby)(nil),                   // 193: gatehouse.command.NoteStandby
-	(*RemoveStandby)(nil),                 // 194: gatehouse.command.RemoveStandby
-	(*Fence)(nil),                         // 195: gatehouse.command.Fence
-	(*SetBackup)(nil),                     // 196: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 197: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 198: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 199: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 200: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 201: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 202: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 203: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 204: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 205: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 206: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 207: gatehouse.command.Policy
-	(*Connector)(nil),                     // 208: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 209: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 210: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 211: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 212: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 213: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 214: gatehouse.command.Quota
-	(*Usage)(nil),                         // 215: gatehouse.command.Usage
-	(*List)(nil),                          // 216: gatehouse.command.List
-	(*ListContent)(nil),                   // 217: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 218: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 219: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 220: gatehouse.command.Raised
-	(*Identity)(nil),                      // 221: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 222: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 223: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 224: gatehouse.command.Judgement
-	nil,                                   // 225: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 226: gatehouse.command.Event.FactsEntry
-	nil,                                   // 227: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 228: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 229: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 230: google.protobuf.EnumValueOptions
+	(*AbandonedTier)(nil),                 // 186: gatehouse.command.AbandonedTier
+	(*TierTarget)(nil),                    // 187: gatehouse.command.TierTarget
+	(*TierBatch)(nil),                     // 188: gatehouse.command.TierBatch
+	(*TieredBlob)(nil),                    // 189: gatehouse.command.TieredBlob
+	(*TierUsage)(nil),                     // 190: gatehouse.command.TierUsage
+	(*TierReport)(nil),                    // 191: gatehouse.command.TierReport
+	(*Standby)(nil),                       // 192: gatehouse.command.Standby
+	(*Standbys)(nil),                      // 193: gatehouse.command.Standbys
+	(*NoteStandby)(nil),                   // 194: gatehouse.command.NoteStandby
+	(*RemoveStandby)(nil),                 // 195: gatehouse.command.RemoveStandby
+	(*Fence)(nil),                         // 196: gatehouse.command.Fence
+	(*SetBackup)(nil),                     // 197: gatehouse.command.SetBackup
+	(*Backup)(nil),                        // 198: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 199: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 200: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 201: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 202: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 203: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 204: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 205: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 206: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 207: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 208: gatehouse.command.Policy
+	(*Connector)(nil),                     // 209: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 210: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 211: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 212: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 213: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 214: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 215: gatehouse.command.Quota
+	(*Usage)(nil),                         // 216: gatehouse.command.Usage
+	(*List)(nil),                          // 217: gatehouse.command.List
+	(*ListContent)(nil),                   // 218: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 219: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 220: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 221: gatehouse.command.Raised
+	(*Identity)(nil),                      // 222: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 223: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 224: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 225: gatehouse.command.Judgement
+	nil,                                   // 226: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 227: gatehouse.command.Event.FactsEntry
+	nil,                                   // 228: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 229: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 230: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 231: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	225, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	226, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	226, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	227, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	149, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	126, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	127, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -19150,7 +19234,7 @@ var file_command_proto_depIdxs = []int32{
 	140, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	140, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	227, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	228, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	141, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	142, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	173, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -19158,14 +19242,14 @@ var file_command_proto_depIdxs = []int32{
 	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	99,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	101, // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	228, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	229, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	167, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	101, // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	173, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	99,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	229, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	230, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	159, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	129, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -19183,8 +19267,8 @@ var file_command_proto_depIdxs = []int32{
 	178, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	179, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	207, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	214, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	208, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	215, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	129, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -19199,26 +19283,26 @@ var file_command_proto_depIdxs = []int32{
 	91,  // 67: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	2,   // 68: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 69: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	222, // 70: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	223, // 70: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	129, // 71: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	218, // 72: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	219, // 72: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 73: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	99,  // 74: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	224, // 75: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	220, // 76: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	220, // 77: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	225, // 75: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	221, // 76: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	221, // 77: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	173, // 78: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	105, // 79: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	106, // 80: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	105, // 81: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	220, // 82: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	221, // 82: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	32,  // 83: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	173, // 84: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	110, // 85: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	32,  // 86: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	173, // 87: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	129, // 88: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	220, // 89: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	221, // 89: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	130, // 90: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	114, // 91: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	120, // 92: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
@@ -19226,7 +19310,7 @@ var file_command_proto_depIdxs = []int32{
 	160, // 94: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	14,  // 95: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	82,  // 96: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	209, // 97: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	210, // 97: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	94,  // 98: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	89,  // 99: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	92,  // 100: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
@@ -19276,49 +19360,50 @@ var file_command_proto_depIdxs = []int32{
 	182, // 144: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
 	127, // 145: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
 	183, // 146: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	186, // 147: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	186, // 148: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	191, // 149: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	197, // 150: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	198, // 151: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	200, // 152: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	200, // 153: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	200, // 154: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 155: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 156: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	205, // 157: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 158: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 159: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	169, // 160: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	208, // 161: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	170, // 162: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 163: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 164: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	213, // 165: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	212, // 166: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 167: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	222, // 168: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	222, // 169: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	222, // 170: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	219, // 171: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	218, // 172: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	213, // 173: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	217, // 174: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	173, // 175: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	223, // 176: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 177: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 178: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	218, // 179: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 180: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	213, // 181: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	230, // 182: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	230, // 183: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	230, // 184: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	185, // [185:185] is the sub-list for method output_type
-	185, // [185:185] is the sub-list for method input_type
-	185, // [185:185] is the sub-list for extension type_name
-	182, // [182:185] is the sub-list for extension extendee
-	0,   // [0:182] is the sub-list for field type_name
+	187, // 147: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	187, // 148: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	186, // 149: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	192, // 150: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	198, // 151: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	199, // 152: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	201, // 153: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	201, // 154: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	201, // 155: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 156: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 157: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	206, // 158: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 159: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 160: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	169, // 161: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	209, // 162: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	170, // 163: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 164: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 165: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	214, // 166: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	213, // 167: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 168: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	223, // 169: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	223, // 170: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	223, // 171: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	220, // 172: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	219, // 173: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	214, // 174: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	218, // 175: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	173, // 176: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	224, // 177: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 178: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 179: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	219, // 180: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 181: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	214, // 182: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	231, // 183: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	231, // 184: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	231, // 185: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	186, // [186:186] is the sub-list for method output_type
+	186, // [186:186] is the sub-list for method input_type
+	186, // [186:186] is the sub-list for extension type_name
+	183, // [183:186] is the sub-list for extension extendee
+	0,   // [0:183] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -19333,7 +19418,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   229,
+			NumMessages:   230,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

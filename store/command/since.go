@@ -151,6 +151,7 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Session.monitoring_ended_ns":  5,
 	"SetBackup.second":             5,
 	"SetBackup.disable":            5,
+	"SetBackup.same_as":            5,
 	"Backup.secret_changed_ns":     5,
 	"Provider.scopes":              5,
 	"Provider.form_post":           5,

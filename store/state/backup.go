@@ -88,7 +88,14 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 		return refuse(Malformed)
 	}
 	a.answer.Id = BackupID
-	return errors.Join(a.store(meta, row, both[slot]), a.retireBackups(before, both.keyTargets()))
+	after := both.keyTargets()
+	if p.SameAs != "" {
+		after = append(after, p.SameAs)
+		if !p.Second && both[1].GetKeys() == p.SameAs && both[1].EnabledNs == 0 { // the second backup has become the first
+			a.del(meta, metaSecondBackup)
+		}
+	}
+	return errors.Join(a.store(meta, row, both[slot]), a.retireBackups(before, after))
 }
 
 // retireBackups adds the key targets that are no longer written to the retired list, and removes those that

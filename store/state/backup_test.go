@@ -88,3 +88,23 @@ func TestSecondAndRetiredBackups(t *testing.T) {
 		})
 	}
 }
+
+// A restore takes the second backup over under another path.
+func TestBackupUnderAnotherPathIsNotRetired(t *testing.T) {
+	w := foundedAt(t, 5)
+	at := func(place string) *command.Backup {
+		return &command.Backup{Target: place + "/data", Keys: place, Key: hash("key"), Receiver: hash("receiver"), EnabledNs: start}
+	}
+	for _, p := range []*command.SetBackup{{Backup: at("/a")}, {Backup: at("/b"), Second: true}, {Second: true, Disable: true},
+		{Backup: at("/site2/b"), SameAs: "/b"}} {
+		w.ok(w.command(command.Type_SET_BACKUP, "", p))
+	}
+	w.view(func(v *state.View) {
+		both, err := v.Backups()
+		must(t, err)
+		retired, err := v.RetiredBackups()
+		if err != nil || both[1] != nil || len(retired) != 1 || retired[0].Keys != "/a" {
+			t.Errorf("backups %v, retired %v, %v", both, retired, err)
+		}
+	})
+}

@@ -52,14 +52,16 @@ func (a *applier) setTier(p *command.SetTier) error {
 	}
 	switch {
 	case p.Target != nil && !p.Disable && p.Forget == 0:
-		if err := selectTierTarget(t, p.Target, p.AfterNs); err != nil {
+		if err := a.selectTierTarget(t, p.Target, p.AfterNs); err != nil {
 			return err
 		}
 		a.del(meta, metaTierReport) // so that any leader starts a scrub
 	case p.Target == nil && p.Disable && p.Forget == 0 && t.Current != 0:
 		t.Current = 0
 	case p.Target == nil && !p.Disable && p.Forget != t.Current && TierTarget(t, p.Forget) != nil:
-		TierTarget(t, p.Forget).Detached = true
+		if err := a.abandonTierTarget(t, TierTarget(t, p.Forget)); err != nil {
+			return err
+		}
 	default:
 		return refuse(Malformed)
 	}
@@ -69,7 +71,7 @@ func (a *applier) setTier(p *command.SetTier) error {
 
 // selectTierTarget makes a target the current one. Its id identifies it, so that a folder that is reached under
 // another address is not emptied into itself.
-func selectTierTarget(t *command.Tier, to *command.TierTarget, after int64) error {
+func (a *applier) selectTierTarget(t *command.Tier, to *command.TierTarget, after int64) error {
 	if !isValidName(to.Id) || to.Address == "" || len(to.Address) > maxFolder || len(to.Access) > maxAccess || after < 0 {
 		return refuse(Malformed)
 	}
@@ -82,7 +84,11 @@ func selectTierTarget(t *command.Tier, to *command.TierTarget, after int64) erro
 		i, t.Targets = len(t.Targets), append(t.Targets, &command.TierTarget{Number: t.Last, Id: to.Id})
 	}
 	for _, one := range t.Targets {
-		one.Detached = one.Detached || one.Address == to.Address // what was there before is gone
+		if one.Address == to.Address && one.Id != to.Id { // what was there before is out of reach
+			if err := a.abandonTierTarget(t, one); err != nil {
+				return err
+			}
+		}
 	}
 	now := t.Targets[i]
 	now.Address, now.Access, now.Detached = to.Address, to.Access, false

@@ -45,6 +45,9 @@ func (c *checker) checkTier() error {
 	for _, one := range t.GetTargets() {
 		if err == nil {
 			stored, unreadable := loadTierUsage(c, one.Number)
+			if stored.Deletions > 0 {
+				counted[one.Number].DeletionsFrom = stored.DeletionsFrom
+			}
 			err = c.expect(unreadable == nil && proto.Equal(stored, counted[one.Number]), "tier", one.Address, "the target's usage does not match its pictures")
 		}
 	}

@@ -142,6 +142,11 @@ func (a *applier) countTierUsage(target uint32, pictures, bytes, deletions int64
 	if err != nil {
 		return err
 	}
+	if u.Deletions == 0 && deletions > 0 {
+		u.DeletionsFrom = a.entry.Index
+	} else if u.Deletions+deletions == 0 {
+		u.DeletionsFrom = 0
+	}
 	u.Pictures, u.Bytes, u.Deletions = u.Pictures+pictures, u.Bytes+bytes, u.Deletions+deletions
 	if u.Pictures == 0 && u.Deletions == 0 {
 		a.del(meta, tierUsageKey(target))

@@ -159,3 +159,36 @@ func TestTierOfACopyIsDetached(t *testing.T) {
 		t.Errorf("%v moved to %v", a.Blobs, w.tier())
 	}
 }
+
+func TestTierRemainsOfAnErasedSubject(t *testing.T) {
+	for _, forget := range []bool{false, true} {
+		w, names := tieredWorld(t)
+		w.now += 2 * day
+		w.ok(w.tierBatch(command.Type_MOVE_PICTURES, 1, names...))
+		w.ok(w.erase("sub_ses_1"))
+		expect := func(u *command.Subject, wantPending bool, wantAbandoned int) {
+			t.Helper()
+			w.view(func(v *state.View) {
+				if pending, abandoned, err := v.TierRemains(u); err != nil || pending != wantPending || len(abandoned) != wantAbandoned {
+					t.Errorf("forget %v, %v: pending %v, abandoned %v, %v", forget, u, pending, abandoned, err)
+				}
+			})
+		}
+		var index uint64
+		w.view(func(v *state.View) { index = v.Index() })
+		erased, earlier := &command.Subject{CreatedNs: start, ErasedIndex: index}, &command.Subject{CreatedNs: start, ErasedIndex: index - 1}
+		expect(erased, true, 0)
+		expect(earlier, false, 0)
+		abandoned := 0
+		if forget {
+			w.ok(w.setTier("two", "/y", day))
+			w.ok(w.command(command.Type_SET_TIER, "", &command.SetTier{Forget: 1}))
+			abandoned = 1
+		}
+		w.clean()
+		w.ok(w.tierBatch(command.Type_SETTLE_TIER, 1, names...))
+		expect(erased, false, abandoned)
+		expect(earlier, false, 0)
+		expect(&command.Subject{CreatedNs: w.now + day, ErasedIndex: index + 100}, false, 0)
+	}
+}

@@ -23,6 +23,7 @@ type Certificate struct {
 	Note string
 	// The fields below are not signed.
 	Names       map[string]string     // node names, keyed by node ID
+	Standbys    []string              // the IDs among Nodes that are not members of the cluster
 	FormerDisks []state.DataDirRecord // one for each of Removed
 	KeyTargets  []string              // one for each of FormerBackups; nil unless the caller administers the platform
 }
@@ -105,7 +106,12 @@ func (c *Certificate) fillErasure(v *state.View, u *command.Subject, disks []sta
 	c.addBackups(backups, retired, u, r)
 	standbys, err3 := v.Standbys()
 	c.addStandbys(standbys, u, r)
-	return errors.Join(err1, err2, err3)
+	pending, abandoned, err4 := v.TierRemains(u)
+	c.TierPending = pending
+	for _, ns := range abandoned {
+		c.FormerTiers = append(c.FormerTiers, truncateToSecond(ns))
+	}
+	return errors.Join(err1, err2, err3, err4)
 }
 
 // addDisks lists the nodes in use, and the former disks that may hold the keys of u, which the key rotation r

@@ -11,6 +11,9 @@ import (
 func (c *Certificate) addStandbys(standbys []*command.Standby, u *command.Subject, r *command.Renewal) {
 	for _, s := range standbys {
 		c.Names[s.Id] = "standby " + s.Name
+		if s.RemovedNs == 0 {
+			c.Standbys = append(c.Standbys, s.Id)
+		}
 		wiped := r.EndedNs != 0 && s.WipedUntil >= r.Until
 		switch {
 		case s.RemovedNs == 0 && wiped:

@@ -46,6 +46,7 @@ func (w *writer) readStandbys(ctx context.Context, o *writableArchive) error {
 	}
 	now, needsCopy := w.Now(), false
 	seen := map[string]seenReport{}
+	var needed []string
 	w.mu.Lock()
 	for _, r := range reports {
 		last, known := w.standbys[r.ID]
@@ -55,6 +56,7 @@ func (w *writer) readStandbys(ctx context.Context, o *writableArchive) error {
 		case !known || !r.At.Equal(last.At):
 			last.seen = now
 			needsCopy = needsCopy || r.NeedsCopy && r.Branch == o.branch
+			needed = append(needed, r.NeedsPictures...)
 		}
 		seen[r.ID] = seenReport{r, last.seen}
 	}
@@ -74,6 +76,7 @@ func (w *writer) readStandbys(ctx context.Context, o *writableArchive) error {
 			w.Log.Warn("a standby's progress could not be recorded yet", "standby", r.ID, "error", err)
 		}
 	}
+	w.repairPictures(ctx, o, needed)
 	return nil
 }
 

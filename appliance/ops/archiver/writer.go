@@ -98,6 +98,7 @@ type writer struct {
 	drillPause   time.Duration // backoff; grows with each consecutive failed drill
 
 	copiedForStandby time.Time // when a standby last got the copy of the state that it asked for
+	repairedAt       time.Time // when pictures were last written again for a standby
 }
 
 func newWriter(c *Config, slot int, row *command.Backup) *writer {

@@ -100,7 +100,7 @@ func (v *requestContext) addCertificate(p *ui.Customer) error {
 		return err
 	}
 	p.Certificate = &ui.ErasureStatus{Complete: c.Complete(), Keys: c.Keys, Backup: c.Backup, Nodes: len(c.Nodes),
-		FormerStorage: len(c.Removed) + len(c.FormerBackups), Copy: archiver.IsCopy(v.State)}
+		FormerStorage: len(c.Removed) + len(c.FormerBackups), TierPending: c.TierPending, FormerTiers: len(c.FormerTiers), Copy: archiver.IsCopy(v.State)}
 	for _, n := range c.Nodes {
 		if !n.At.IsZero() {
 			p.Certificate.Wiped++

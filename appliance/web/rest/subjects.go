@@ -2,6 +2,7 @@ package rest
 
 import (
 	"net/http"
+	"slices"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -67,7 +68,10 @@ func (s *Server) writeCertificate(w http.ResponseWriter, k *subject.Certificate)
 		BackupUntil: ptrOrNil(k.Backup),
 		Complete:    k.Complete(), Nodes: erasureNodes(k, k.Nodes), Note: k.Note}
 	for i, n := range k.Nodes {
-		out.Nodes[i].Down = ptrOrNil(n.At.IsZero() && !s.Members.IsUp(n.Node))
+		out.Nodes[i].Down = ptrOrNil(n.At.IsZero() && !slices.Contains(k.Standbys, n.Node) && !s.Members.IsUp(n.Node))
+	}
+	if out.TierPending = ptrOrNil(k.TierPending); len(k.FormerTiers) > 0 {
+		out.FormerTiers = &k.FormerTiers
 	}
 	if archiver.IsCopy(s.Backup.State) { // what a copy knows as former disks and backups is in use in production
 		out.Copy = ptrOrNil(true)

@@ -79,6 +79,9 @@ func checkCertificate(c *cli.Call, file string, files *auditorFiles) error {
 			done += ".\nIt does not cover former disks ('removed') and former backups ('former-backup'): the operator must destroy these" +
 				",\nunless a copy from a trial restore issued the certificate. They are then production's, and still in use"
 		}
+		if len(k.FormerTiers) > 0 {
+			done += ".\nA former storage tier ('former-tier') may still hold encrypted pictures: the destruction of the keys makes them unreadable"
+		}
 		return fmt.Sprintf("The certificate is valid, and the erasure is %s\n\n%s", done, cli.Indent(s.Text))
 	})
 	return nil

@@ -119,10 +119,14 @@ func failStandby(c *cli.Call, err error) error {
 	return err
 }
 
-// showIfPromoted prints the result of the promotion if the standby is gone because it has become a node.
+// showIfPromoted prints the result of the promotion if the standby is gone because it has become a node,
+// unless that node has been fenced since.
 func showIfPromoted(c *cli.Call, dir string, err error) bool {
 	done, unread := offline.ReadPromotion(dir)
 	if !errors.Is(err, offline.ErrStandbyStopped) || unread != nil || datadir.IsStandby(dir) {
+		return false
+	}
+	if fence, _ := offline.ReadFence(dir); fence != nil { // err says so
 		return false
 	}
 	cli.Show(c, done, describePromotion)
@@ -141,7 +145,8 @@ Asks the standby that runs on this server. Its condition is one of:
 
 The lag is the time since the standby last had all that a running cluster had backed up.
 It stays low while the cluster is idle, and grows when the cluster or its backup stops.
-After a promotion, the command prints the promotion's result again.
+After a promotion, the command prints the promotion's result again, until that node
+is replaced in turn.
 
 Exit codes: 0 following, without a problem; 1 anything else; 5 the standby is not running.
 
@@ -182,16 +187,27 @@ func describeStandby(s *offline.StandbyStatus) string {
 		pictures = fmt.Sprintf("%d missing", s.PicturesMissing)
 	}
 	cli.WriteField(&w, "pictures", pictures)
-	promotion := "two platform administrators can promote it"
-	if !s.Approvers {
-		promotion = "IMPOSSIBLE: " + noApprovers
-	}
-	cli.WriteField(&w, "promotion", promotion)
+	cli.WriteField(&w, "promotion", describePromotable(s))
 	writeApprovals(&w, s.Approvals)
 	if s.Problem != "" {
 		cli.WriteField(&w, "problem", s.Problem)
 	}
 	return w.String()
+}
+
+func describePromotable(s *offline.StandbyStatus) string {
+	const possible = "two platform administrators can promote it"
+	switch {
+	case s.Obstacle != "":
+		return "IMPOSSIBLE: " + s.Obstacle
+	case !s.Approvers:
+		return "IMPOSSIBLE: " + noApprovers
+	case s.PicturesLost > 0 || s.NeedsCopy:
+		return possible + ", but only with --accept-loss"
+	case s.Condition == offline.Behind:
+		return possible + " once it has caught up, or with --accept-loss or --without-backup"
+	}
+	return possible
 }
 
 func standbyRemoveCommand() cli.Command {

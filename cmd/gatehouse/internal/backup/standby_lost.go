@@ -5,7 +5,6 @@ import (
 	"context"
 	"flag"
 	"fmt"
-	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -15,7 +14,7 @@ import (
 
 func standbyLostCommand() cli.Command {
 	return cli.Command{
-		Name: "standby lost", Plain: true, Args: "--data DIR [--after INDEX] [--erasures]",
+		Name: "standby lost", Plain: true, Args: "--data DIR [--after INDEX] [--tenant TENANT] [--erasures]",
 		Summary: "list the work that a replaced node has and the new site lacks",
 		Manual: `
 Run it on a stopped node of the old site. It lists what the node accepted after the last
@@ -36,7 +35,7 @@ Example:
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			dir := fs.String("data", "", "the old node's `DIR`")
 			after := fs.Uint64("after", 0, "list the work after the entry `INDEX` (default: the fence's)")
-			tenant := fs.String("tenant", "", "list only the work of the tenant with this `ID`")
+			tenant := fs.String("tenant", "", "list only the work of the `TENANT` with this ID or name")
 			erasures := fs.Bool("erasures", false, "print only the IDs of the erased subjects")
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				if *dir == "" || len(args) > 0 {
@@ -50,7 +49,9 @@ Example:
 					c.Warn("the node's last entries may be missing from the list: " + cli.OneLine(work.Incomplete))
 				}
 				if *tenant != "" {
-					work.Items = slices.DeleteFunc(work.Items, func(item offline.WorkItem) bool { return item.Tenant != *tenant })
+					if err := work.KeepTenant(*tenant); err != nil {
+						return err
+					}
 				}
 				if !*erasures {
 					cli.Show(c, work, describeLostWork)

@@ -56,15 +56,25 @@ Example:
 				cli.Show(c, s, func(s *offline.StandbyStatus) string {
 					var w strings.Builder
 					writeApprovals(&w, s.Approvals)
-					if len(s.Approvals) < 2 {
-						return w.String() + "A second platform administrator must approve too.\n"
-					}
-					return w.String() + fmt.Sprintf("Next: gatehouse standby promote --data %s\n", standby.Data)
+					return w.String() + describeNextStep(s, standby.Data)
 				})
 				return nil
 			}
 		},
 	}
+}
+
+// describeNextStep says what has to follow an approval.
+func describeNextStep(s *offline.StandbyStatus, dir string) string {
+	switch {
+	case s.Obstacle != "":
+		return "The standby cannot be promoted yet: " + s.Obstacle + ".\n"
+	case len(s.Approvals) < 2:
+		return "A second platform administrator must approve too.\n"
+	case s.NotApproved != "":
+		return "The promotion is still " + s.NotApproved + ".\n"
+	}
+	return fmt.Sprintf("Next: gatehouse standby promote --data %s\n", dir)
 }
 
 func readApproverKey(ctx context.Context, c *cli.Call, profile, keyFile string) (string, error) {
@@ -97,7 +107,8 @@ site is isolated.
 
 If the backup is lost too, --without-backup promotes the standby from what it holds. No
 fence stops the old site then, and the new cluster starts without a backup. If pieces of
-the backup are damaged or missing, --accept-loss promotes it from the last good one.
+the backup are damaged or missing, --accept-loss promotes it from the last good one. It
+is needed too if pictures are damaged or missing, other than those of the last minute.
 
 If the promotion is interrupted, start the standby again. It either completes the
 promotion, or needs the approvals and this command again.
@@ -136,6 +147,7 @@ func describePromotion(r *offline.PromotionResult) string {
 	var w strings.Builder
 	say := func(format string, a ...any) { fmt.Fprintf(&w, format+"\n", a...) }
 	say("The standby was promoted: it is the node %s of the cluster %s, in epoch %d.", r.Node, r.Cluster, r.Epoch)
+	say("It has taken over that ID from a node of the old site. Erasure certificates list that node's old disk for wiping, never this one.")
 	say("LOST: whatever the old site accepted after %s (entry %d).", cli.FormatTime(r.Until), r.Index)
 	if !r.LastHeartbeat.IsZero() {
 		say("The old site's last sign of life was seen at %s.", cli.FormatTime(r.LastHeartbeat))

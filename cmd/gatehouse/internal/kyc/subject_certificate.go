@@ -23,7 +23,7 @@ keys that could decrypt old copies were destroyed, and which nodes have not fini
 yet. An erasure takes up to a day. A node that is down finishes when it is back. The
 output also lists former disks and backups that may still hold the keys. You must wipe
 or delete these yourself. On a copy from a trial restore it lists none, because they
-belong to production.
+belong to production. Encrypted pictures that may remain in a storage tier are listed too.
 
 --out writes the certificate as a text that is signed with the keys of your audit log.
 Anyone with the log's policy can check it with 'audit certificate'.
@@ -81,11 +81,7 @@ func describeCertificate(k *api.ErasureCertificate) string {
 	}
 	if k.RemovedNodes != nil {
 		for _, n := range *k.RemovedNodes {
-			disk := "the disk of node " + erasureNodeName(n) + ", which left the cluster "
-			if n.Replaced != nil && *n.Replaced {
-				disk = "the former disk of node " + erasureNodeName(n) + ", which a restore replaced "
-			}
-			cli.WriteField(&w, "wipe", disk+cli.FormatTime(*n.At)+" and may still have the data")
+			cli.WriteField(&w, "wipe", describeFormerDisk(n))
 		}
 	}
 	if k.BackupUntil != nil {
@@ -93,15 +89,36 @@ func describeCertificate(k *api.ErasureCertificate) string {
 	}
 	if k.FormerBackups != nil {
 		for _, b := range *k.FormerBackups {
-			where := ""
+			where := " (a platform administrator's certificate shows its path)"
 			if b.KeysTarget != nil {
 				where = " with keys at " + cli.OneLine(*b.KeysTarget)
 			}
 			cli.WriteField(&w, "delete", "the former backup"+where+", not written since "+cli.FormatTime(b.Since)+": its copies of the keys never expire")
 		}
 	}
+	describeTierRemains(&w, k)
 	describeExportCopies(&w, k.Note)
 	return w.String()
+}
+
+// describeFormerDisk tells a replaced server from its successor, which has the same node ID and name.
+func describeFormerDisk(n api.ErasureNode) string {
+	name, at := erasureNodeName(n), cli.FormatTime(*n.At)
+	if cli.ValueOr(n.Replaced, false) {
+		return "the OLD disk that node " + name + " used until " + at + ", which may still have the data. " +
+			"Do NOT wipe the disk that it has used since: a restore or a promoted standby took over the node's ID"
+	}
+	return "the disk of node " + name + ", which left the cluster " + at + " and may still have the data"
+}
+
+func describeTierRemains(w *strings.Builder, k *api.ErasureCertificate) {
+	unreadable := "the destruction of the keys makes them unreadable"
+	if cli.ValueOr(k.TierPending, false) {
+		cli.WriteField(w, "pending", "encrypted pictures may still wait to be deleted from the storage tier (see 'tier status'); "+unreadable)
+	}
+	for _, at := range cli.ValueOr(k.FormerTiers, nil) {
+		cli.WriteField(w, "tier", "the target that was given up "+cli.FormatTime(at)+" may still hold encrypted pictures; "+unreadable)
+	}
 }
 
 // describePendingNode says what keeps a node from finishing, so that a healthy node is not taken for the cause.

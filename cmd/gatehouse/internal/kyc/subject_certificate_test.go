@@ -16,6 +16,9 @@ func TestDescribeCertificate(t *testing.T) {
 		"node v1 finishes after the keys are destroyed": {Nodes: nodes},
 		"for the nodes that are down":                   {Nodes: nodes, KeysDestroyedAt: &at},
 		"node v1 has not removed everything yet\n":      {Nodes: nodes[:1], KeysDestroyedAt: &at},
+		"Do NOT wipe the disk that it has used since":   {RemovedNodes: &[]api.ErasureNode{{Node: "v1", At: &at, Replaced: &yes}}},
+		"deleted from the storage tier":                 {TierPending: &yes},
+		"may still hold encrypted pictures":             {FormerTiers: &[]time.Time{at}},
 		"copy from a trial restore":                     {Copy: &yes},
 	} {
 		if got := describeCertificate(&k); !strings.Contains(got, want) {
