@@ -25,7 +25,12 @@ func (m *Manager) Set(ctx context.Context, c access.Caller, tenant, label string
 		return problem.New(problem.BadValue, "the key's label must have 1 to %d printable ASCII characters", state.MaxHSMLabel).WithField("hsm_key")
 	}
 	row, err := m.readForChange(ctx, tenant)
-	if err != nil || row.HsmKey.GetLabel() == label {
+	if err != nil {
+		return err
+	}
+	if row.HsmKey.GetLabel() == label { // nothing changes, but success must mean that the key works; a new one would not
+		secret, err := m.currentSecret(ctx, row)
+		clear(secret)
 		return err
 	}
 	if err := m.checkLabel(label); err != nil {
@@ -140,8 +145,8 @@ func (m *Manager) prepare(ctx context.Context, row *command.Tenant) (p *command.
 func (m *Manager) currentSecret(ctx context.Context, row *command.Tenant) ([]byte, error) {
 	secret, err := m.decryptSecret(ctx, row.Id, row.HsmKey)
 	if errors.Is(err, hsm.ErrKeyGone) {
-		return nil, problem.New(problem.ClusterState, "the tenant's current key %q was withdrawn, and the change needs it", row.HsmKey.Label).
-			WithAdvice("restore that key in the HSM, and repeat the request").WithCause(err)
+		return nil, problem.New(problem.ClusterState, "the tenant's current key %q is missing, withdrawn or replaced in the HSM", row.HsmKey.Label).
+			WithAdvice("restore the original key in the HSM and allow it to decrypt; a new key cannot open the tenant's data").WithCause(err)
 	}
 	if err != nil {
 		return nil, hsmProblem(err)

@@ -76,10 +76,34 @@ func TestOnlyAWithdrawalLocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	want("destroyed", true)
+	protectAgain := func(tenant string) error { return m.Set(t.Context(), admin(), tenant, "key of "+tenant, true) }
+	kyctest.WantProblem(t, protectAgain(kyctest.Bank), problem.ClusterState)
+	if err := protectAgain(kyctest.OtherBank); err != nil || token.Keys() != 1 {
+		t.Errorf("repeating the protection with a working key: %v; the token has %d keys", err, token.Keys())
+	}
 	if err := m.HSM.GenerateKey(t.Context(), "key of "+kyctest.Bank); err != nil {
 		t.Fatal(err)
 	}
 	want("another key under the label", true)
+	kyctest.WantProblem(t, protectAgain(kyctest.Bank), problem.ClusterState)
 	kyctest.WantProblem(t, m.Set(t.Context(), admin(), kyctest.Bank, "next", true), problem.ClusterState)
 	kyctest.WantProblem(t, m.Remove(t.Context(), admin(), kyctest.Bank), problem.ClusterState)
+}
+
+func TestASecondKeyDoesNotHideAWithdrawal(t *testing.T) {
+	c, token := kyctest.New(t), hsmtest.New(t)
+	m := newManager(c)
+	m.HSM = token.Client()
+	if err := m.Set(t.Context(), admin(), kyctest.Bank, "bank", true); err != nil {
+		t.Fatal(err)
+	}
+	token.ImportKey("bank")
+	m.checkDue(t.Context())
+	if locked, unchecked := m.Alarms(); locked+unchecked != "" {
+		t.Errorf("while the original key decrypts: %s%s", locked, unchecked)
+	}
+	token.Inject(hsmtest.Forbidden)
+	if m.checkDue(t.Context()); !c.Store.IsLocked(kyctest.Bank) {
+		t.Error("the tenant is not locked")
+	}
 }

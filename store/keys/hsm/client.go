@@ -51,7 +51,7 @@ func (c *Client) Encrypt(ctx context.Context, label string, plaintext, aad []byt
 	return c.call(ctx, request{Op: opEncrypt, Label: label, Data: plaintext, AAD: aad})
 }
 
-// Decrypt reverses Encrypt. It returns ErrKeyGone also if the key with that label does not decrypt ciphertext.
+// Decrypt reverses Encrypt. It tries every key with the label, and returns ErrKeyGone if none decrypts ciphertext.
 func (c *Client) Decrypt(ctx context.Context, label string, ciphertext, aad []byte) ([]byte, error) {
 	return c.call(ctx, request{Op: opDecrypt, Label: label, Data: ciphertext, AAD: aad})
 }

@@ -72,6 +72,28 @@ func TestKeyLifeCycle(t *testing.T) {
 	wantLogins(t, token, 2, 0)
 }
 
+func TestKeysWithOneLabel(t *testing.T) {
+	token, ctx := hsmtest.New(t), t.Context()
+	client := token.Client()
+	want(t, client.GenerateKey(ctx, "key"), nil)
+	ciphertext, err := client.Encrypt(ctx, "key", []byte("a secret"), nil)
+	want(t, err, nil)
+	for range 3 {
+		token.ImportKey("key")
+	}
+	if _, err := client.Encrypt(ctx, "key", []byte("x"), nil); err == nil || !strings.Contains(err.Error(), "several keys") {
+		t.Fatalf("encrypting with an ambiguous label: %v", err)
+	}
+	if got, err := client.Decrypt(ctx, "key", ciphertext, nil); err != nil || string(got) != "a secret" {
+		t.Fatalf("decrypted %q: %v", got, err)
+	}
+	_, err = client.Decrypt(ctx, "key", ciphertext, []byte("no key fits this"))
+	want(t, err, hsm.ErrKeyGone)
+	token.Inject(hsmtest.Forbidden)
+	_, err = client.Decrypt(ctx, "key", ciphertext, nil)
+	want(t, err, hsm.ErrKeyGone)
+}
+
 func TestClientOutlivesItsLibrary(t *testing.T) {
 	token, ctx := hsmtest.New(t), t.Context()
 	client := token.Client()

@@ -1,6 +1,7 @@
 package hsm
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"os"
@@ -91,7 +92,7 @@ func (s *session) findKeys(label string) ([]pkcs11.ObjectHandle, error) {
 	if err := s.library.FindObjectsInit(s.handle, keyAttributes(label)); err != nil {
 		return nil, err
 	}
-	found, _, err := s.library.FindObjects(s.handle, 2)
+	found, err := s.readFound()
 	if err := errors.Join(err, s.library.FindObjectsFinal(s.handle)); err != nil || len(found) > 0 {
 		return found, err
 	}
@@ -103,6 +104,17 @@ func (s *session) findKeys(label string) ([]pkcs11.ObjectHandle, error) {
 		err = pkcs11.Error(pkcs11.CKR_USER_NOT_LOGGED_IN)
 	}
 	return nil, err
+}
+
+// readFound returns all results of the current search, which a token may hand out in parts.
+func (s *session) readFound() (all []pkcs11.ObjectHandle, err error) {
+	for {
+		part, _, err := s.library.FindObjects(s.handle, 16)
+		if err != nil || len(part) == 0 {
+			return all, err
+		}
+		all = append(all, part...)
+	}
 }
 
 func keyAttributes(label string) []*pkcs11.Attribute {
@@ -119,11 +131,15 @@ func (s *session) findKey(label string) (pkcs11.ObjectHandle, error) {
 	case err != nil:
 		return 0, err
 	case len(found) == 0:
-		return 0, faultf(faultKeyGone, "token %q has no AES key %q: check the label, or restore the key in the HSM", s.token, label)
+		return 0, s.absent(label)
 	case len(found) > 1:
 		return 0, s.ambiguous(label)
 	}
 	return found[0], nil
+}
+
+func (s *session) absent(label string) error {
+	return faultf(faultKeyGone, "token %q has no AES key %q: check the label, or restore the key in the HSM", s.token, label)
 }
 
 func (s *session) ambiguous(label string) error {
@@ -136,6 +152,10 @@ func (s *session) encrypt(label string, plaintext, aad []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s.encryptWith(key, plaintext, aad)
+}
+
+func (s *session) encryptWith(key pkcs11.ObjectHandle, plaintext, aad []byte) ([]byte, error) {
 	iv := make([]byte, ivBytes)
 	rand.Read(iv)
 	params := pkcs11.NewGCMParams(iv, aad, 8*tagBytes)
@@ -154,23 +174,53 @@ func (s *session) encrypt(label string, plaintext, aad []byte) ([]byte, error) {
 	return append(iv, ciphertext...), nil
 }
 
+// decrypt tries every key with the label, so that a second one neither hides a withdrawal nor causes one. The key is
+// gone only if the token has given a definite answer for each.
 func (s *session) decrypt(label string, ciphertext, aad []byte) ([]byte, error) {
-	key, err := s.findKey(label)
+	found, err := s.findKeys(label)
 	if err != nil {
 		return nil, err
 	}
-	if len(ciphertext) >= ivBytes+tagBytes {
-		plaintext, err := s.decryptWith(key, ciphertext, aad)
-		// Some libraries report a wrong tag like a failure of the device. A round trip tells the two apart.
-		if !hasCode(err, pkcs11.CKR_ENCRYPTED_DATA_INVALID, pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE, errAEADDecryptFailed) &&
-			!(hasCode(err, pkcs11.CKR_GENERAL_ERROR, pkcs11.CKR_FUNCTION_FAILED) && s.roundTrips(label, key)) {
-			return plaintext, err
-		}
-		if plaintext, err := s.decryptWith(key, ciphertext, aad); err == nil { // the failure was transient
+	if len(found) == 0 {
+		return nil, s.absent(label)
+	}
+	var failed error
+	gone := faultf(faultKeyGone, "key %q of token %q is not the key that encrypted this data: restore the original key in the HSM", label, s.token)
+	for _, key := range found {
+		switch plaintext, err := s.tryKey(key, ciphertext, aad); {
+		case err == nil:
 			return plaintext, nil
+		case isForbidden(err):
+			gone = faultf(faultKeyGone, "key %q of token %q may not decrypt: allow it in the HSM", label, s.token)
+		case !errors.Is(err, errOtherKey):
+			failed = err
 		}
 	}
-	return nil, faultf(faultKeyGone, "key %q of token %q is not the key that encrypted this data: restore the original key in the HSM", label, s.token)
+	return nil, cmp.Or(failed, gone)
+}
+
+var errOtherKey = errors.New("another key encrypted the data")
+
+// tryKey decrypts with one key. It returns errOtherKey if the token works and the key does not fit.
+func (s *session) tryKey(key pkcs11.ObjectHandle, ciphertext, aad []byte) ([]byte, error) {
+	if len(ciphertext) < ivBytes+tagBytes {
+		return nil, errOtherKey
+	}
+	plaintext, err := s.decryptWith(key, ciphertext, aad)
+	// Some libraries report a wrong tag like a failure of the device. A round trip tells the two apart.
+	if !hasCode(err, pkcs11.CKR_ENCRYPTED_DATA_INVALID, pkcs11.CKR_ENCRYPTED_DATA_LEN_RANGE, errAEADDecryptFailed) &&
+		!(hasCode(err, pkcs11.CKR_GENERAL_ERROR, pkcs11.CKR_FUNCTION_FAILED) && s.answers(key)) {
+		return plaintext, err
+	}
+	if plaintext, err := s.decryptWith(key, ciphertext, aad); err == nil { // the failure was transient
+		return plaintext, nil
+	}
+	return nil, errOtherKey
+}
+
+// isForbidden reports whether the token has refused to use a key, by its usage flags or its allowed mechanisms.
+func isForbidden(err error) bool {
+	return hasCode(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_MECHANISM_INVALID)
 }
 
 func (s *session) decryptWith(key pkcs11.ObjectHandle, ciphertext, aad []byte) ([]byte, error) {
@@ -182,12 +232,13 @@ func (s *session) decryptWith(key pkcs11.ObjectHandle, ciphertext, aad []byte) (
 	return s.library.Decrypt(s.handle, ciphertext[ivBytes:])
 }
 
-func (s *session) roundTrips(label string, key pkcs11.ObjectHandle) bool {
-	ciphertext, err := s.encrypt(label, make([]byte, keyBytes), nil)
+// answers reports whether the token completes a round trip with a key, or says that the key may not make one.
+func (s *session) answers(key pkcs11.ObjectHandle) bool {
+	ciphertext, err := s.encryptWith(key, make([]byte, keyBytes), nil)
 	if err == nil {
 		_, err = s.decryptWith(key, ciphertext, nil)
 	}
-	return err == nil
+	return err == nil || isForbidden(err)
 }
 
 func gcm(params *pkcs11.GCMParams) []*pkcs11.Mechanism {

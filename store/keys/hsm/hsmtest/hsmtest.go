@@ -2,7 +2,9 @@
 package hsmtest
 
 import (
+	"crypto/rand"
 	_ "embed"
+	"encoding/hex"
 	"errors"
 	"io/fs"
 	"os"
@@ -75,6 +77,14 @@ func (k *Token) Client() *hsm.Client {
 	k.check(err)
 	k.t.Cleanup(func() { client.Close() })
 	return client
+}
+
+// ImportKey adds a random AES key, even if the token has one with that label.
+func (k *Token) ImportKey(label string) {
+	k.t.Helper()
+	k.write("key", (rand.Text() + rand.Text())[:32])
+	k.run("softhsm2-util", "--import", filepath.Join(k.dir, "key"), "--aes", "--token", k.Config.Token, "--pin", PIN,
+		"--label", label, "--id", hex.EncodeToString([]byte(rand.Text())))
 }
 
 // WritePIN replaces the content of the PIN file. The token's own PIN stays the same.
