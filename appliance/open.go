@@ -97,6 +97,8 @@ func (n *Node) openKeys() error {
 		return nil
 	}
 	switch err := n.seal.UnsealFile(); {
+	case errors.Is(err, keys.ErrNoSlot) && seal.Has(keys.HSM) && !n.HSM.IsSet():
+		n.Log.Warn("the node stays sealed, because it has an HSM slot but no HSM", "next", "start it with --hsm-library, --hsm-token and --hsm-pin-file")
 	case errors.Is(err, keys.ErrNoSlot) && seal.Has(keys.HSM):
 		n.Log.Info("the node will unseal itself with its HSM once its cluster has a leader")
 	case errors.Is(err, keys.ErrNoSlot):

@@ -103,14 +103,16 @@ func TestTenantKey(t *testing.T) {
 	var keys *appliancetest.Response
 	testwait.Until(t, func() bool {
 		keys = admin.Do(t, "GET", "/v1/keys", nil).Want(t, 200)
-		return strings.Count(string(keys.Body), `"old":`) == strings.Count(string(keys.Body), `"old":0`)
+		return strings.Count(string(keys.Body), `"old":`) == strings.Count(string(keys.Body), `"old":0`) &&
+			strings.Contains(string(keys.Body), "tenant "+bank.ID+" is locked")
 	}, func() string { return string(keys.Body) })
 	n.now(t)
 	n.Restart(t, func() {
 		if r, err := offline.Check(t.Context(), n.Data, func(string, int, int) {}); err != nil || len(r.Findings) > 0 {
 			t.Errorf("the check: %+v, %v", r, err)
 		}
-		if d, err := offline.Drill(t.Context(), n.from, t.TempDir(), time.Now()); err != nil || d.Pictures == 0 {
+		if d, err := offline.Drill(t.Context(), n.from, t.TempDir(), time.Now()); err != nil || d.Pictures == 0 ||
+			len(d.TenantKeys) != 1 || d.TenantKeys[0] != (offline.TenantKey{Tenant: bank.ID, Label: "bank"}) {
 			t.Errorf("the drill: %+v, %v", d, err)
 		}
 		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true},

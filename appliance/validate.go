@@ -161,6 +161,9 @@ func (c *Config) checkUniqueMember(node *datadir.NodeFile) (all settingErrors) {
 
 // collectWarnings returns the problems that let the node start but keep it from working fully.
 func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
+	if err := unix.Access(c.HSM.Library, unix.R_OK); err != nil && c.HSM.Library != "" {
+		all.add("hsm-library", fmt.Errorf("the library %s cannot be read: %w: the node cannot use its HSM", c.HSM.Library, err))
+	}
 	if _, err := c.HSM.PINWritten(); err != nil && c.HSM.IsSet() {
 		all.add("hsm-pin-file", fmt.Errorf("%w: the node cannot log in to its HSM", err))
 	}

@@ -39,6 +39,8 @@ type DrillResult struct {
 	Pictures int `json:"pictures_opened"`
 	// Waiting counts the pictures that are too recent to be in the backup yet.
 	Waiting int `json:"pictures_waiting"`
+	// TenantKeys lists the keys in the HSM that a restore needs too. They were not tested.
+	TenantKeys []TenantKey `json:"tenant_keys,omitempty"`
 	// NotNoted is the reason why the drill could not be recorded in the backup, which may be read-only.
 	NotNoted string `json:"not_noted,omitempty"`
 }
@@ -72,6 +74,8 @@ type VerifyResult struct {
 	backup.PieceCounts
 	Index uint64    `json:"index"` // newest entry that a restore recovers
 	Until time.Time `json:"until"` // when it was proposed
+	// TenantKeys lists the keys in the HSM that a restore needs too. They were not tested.
+	TenantKeys []TenantKey `json:"tenant_keys,omitempty"`
 }
 
 // VerifyBackup checks that a restore succeeds and includes every record and picture up to the returned point.
@@ -90,7 +94,7 @@ func VerifyBackup(ctx context.Context, from Source, scratch string, now time.Tim
 		return nil, fmt.Errorf("%w. If there is no other copy, delete the file and run 'gatehouse backup now', which writes again what the cluster still has",
 			err)
 	}
-	return &VerifyResult{counted, d.Index, d.Until}, nil
+	return &VerifyResult{counted, d.Index, d.Until, d.TenantKeys}, nil
 }
 
 // trialRestore runs every step of a restore except the takeover, in a temporary folder below scratch.
@@ -114,6 +118,9 @@ func (o *openedBackup) trialRestore(ctx context.Context, scratch string, grace t
 	}
 	defer func() { err = errors.Join(err, s.close()) }()
 	out = o.drillResult(s)
+	if out.TenantKeys, err = s.tenantKeys(); err != nil {
+		return nil, err
+	}
 	if out.Waiting, err = o.requirePictures(ctx, s, grace); err != nil {
 		return nil, err
 	}

@@ -269,6 +269,9 @@ func (o *openedBackup) rebuildState(ctx context.Context, dir string, slot keys.M
 	if err != nil {
 		return r, err
 	}
+	if err := r.refuseTenantKey(slot); err != nil {
+		return r, err
+	}
 	if o.nodeKeys != nil {
 		r.keys, r.sharedKeys = o.nodeKeys, true
 		if ring != nil {

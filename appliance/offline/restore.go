@@ -68,6 +68,8 @@ type RestoreResult struct {
 	Loss         *Loss               `json:"loss,omitempty"`
 	NotUndone    []state.RestoreNote `json:"not_undone,omitempty"`
 	Copy         bool                `json:"copy,omitempty"`
+	// TenantKeys lists the keys that the node's HSM must have, or else their tenants are locked.
+	TenantKeys []TenantKey `json:"tenant_keys,omitempty"`
 	// ReadOnly is the reason why the backup could not be taken over. The cluster then starts without one.
 	ReadOnly string `json:"read_only,omitempty"`
 	// OtherBackup is the former cluster's other backup, which is left as it is.
@@ -152,8 +154,14 @@ func (r *RestoreOptions) restore(ctx context.Context, o *openedBackup, slot keys
 		if out.NotUndone, err = o.rewindState(ctx, r.Data, s, r.Until); err != nil {
 			return nil, err
 		}
+		if err := s.refuseTenantKey(slot); err != nil { // a tenant may have had another key then
+			return nil, err
+		}
 	}
 	out.Index, out.Until = s.index, s.until
+	if out.TenantKeys, err = s.tenantKeys(); err != nil {
+		return nil, err
+	}
 	if err := o.restorePacksFor(ctx, s, out); err != nil {
 		return nil, err
 	}

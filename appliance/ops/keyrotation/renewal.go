@@ -119,6 +119,9 @@ func (r *Rotator) runPeriodically(ctx context.Context, trouble string, do func(c
 func (r *Rotator) runDueRotation(ctx context.Context) (err error) {
 	defer func() {
 		var p Progress
+		if err == nil && r.Raft.IsLeader() && !r.Keys.Sealed() {
+			p.Step, err = r.describeWaiting()
+		}
 		if err != nil {
 			p.Step = fmt.Sprintf("a step has failed and is tried again every %s: %v", r.Every, err)
 		}

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -28,6 +29,9 @@ func (v *requestContext) tenantKeyViews() (all []ui.TenantKey) {
 			one.Protection = "all data"
 		} else if !t.SubjectsSince.IsZero() {
 			one.Protection = "all customers' data; users and settings follow"
+		}
+		if !t.Complete && slices.ContainsFunc(t.Nodes, func(n tenantkey.NodeStatus) bool { return n.State == tenantkey.Locked }) {
+			one.Protection += " once it is unlocked"
 		}
 		for _, n := range t.Nodes {
 			if n.State == tenantkey.Unlocked {

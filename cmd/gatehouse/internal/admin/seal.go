@@ -5,6 +5,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/api"
@@ -256,11 +257,31 @@ func (s *sealAddFlags) add(ctx context.Context, c *cli.Call, args []string) erro
 	case api.SealSlotKindShamir:
 		r.Threshold, r.Shares = &s.threshold, &s.shares
 	}
-	var host string
+	var host, advice string
 	return cli.CallAndPrint(c, func(n *client.Client) (*api.SlotAdded, error) {
-		defer func() { host = n.Host() }()
-		return n.AddSlot(ctx, r)
-	}, func(a *api.SlotAdded) string { return describeAddedSlot(a, host) })
+		added, err := n.AddSlot(ctx, r)
+		if host = n.Host(); err == nil && kind == api.SealSlotKindHsm {
+			if seal, err := n.SealStatus(ctx); err == nil && n.Host() == host { // the slot is added, with or without advice
+				advice = adviseOnHSMSlot(seal.Slots)
+			}
+		}
+		return added, err
+	}, func(a *api.SlotAdded) string { return describeAddedSlot(a, host) + advice })
+}
+
+// adviseOnHSMSlot says what is left to do on a node with an HSM slot.
+func adviseOnHSMSlot(slots []api.SealSlot) (advice string) {
+	if !slices.ContainsFunc(slots, func(s api.SealSlot) bool {
+		return s.Kind == api.SealSlotKindPassphrase || s.Kind == api.SealSlotKindShamir
+	}) {
+		advice = "\nAdd a passphrase or shares for emergencies: see 'gatehouse seal add --help'.\n"
+	}
+	for _, s := range slots {
+		if s.Kind == api.SealSlotKindFile {
+			advice += "\nWhile the node also has a file slot, the HSM protects nothing: run 'gatehouse seal remove " + s.Id + "'.\n"
+		}
+	}
+	return advice
 }
 
 func describeAddedSlot(a *api.SlotAdded, host string) string {
@@ -269,10 +290,6 @@ func describeAddedSlot(a *api.SlotAdded, host string) string {
 	cli.WriteField(&w, "slot", describeSlot(a.Slot))
 	for _, share := range cli.ValueOr(a.Shares, nil) {
 		cli.WriteField(&w, "share", share)
-	}
-	if a.Slot.Kind == api.SealSlotKindHsm {
-		w.WriteString("\nWhile the node also has a file slot, the HSM protects nothing. Add a passphrase or shares for\n" +
-			"emergencies, then remove the file slot: see 'gatehouse seal status' and 'gatehouse seal remove'.\n")
 	}
 	if a.Shares != nil {
 		w.WriteString("\nThe shares are shown only once. Give one to each holder.\n")

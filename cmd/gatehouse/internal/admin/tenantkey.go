@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/api"
@@ -86,10 +87,16 @@ func describeTenantKeys(k *api.TenantKeys) string {
 	var w strings.Builder
 	for _, t := range k.Tenants {
 		fmt.Fprintf(&w, "Tenant %s: %s\n", t.Tenant, t.Organisation)
-		cli.WriteField(&w, "HSM key", t.HsmKey+", since "+cli.FormatTime(t.EnabledAt))
+		cli.WriteField(&w, "HSM key", t.HsmKey)
+		cli.WriteField(&w, "enabled", cli.FormatTime(t.EnabledAt)) // a change of the key keeps this time
+		locked := slices.ContainsFunc(t.Nodes, func(n api.TenantKeyNode) bool { return n.State == "locked" })
 		switch {
 		case t.Complete:
 			cli.WriteField(&w, "protection", "complete")
+		case t.SubjectsProtectedAt != nil && locked:
+			cli.WriteField(&w, "protection", "all customers' data; users, settings and secrets wait while the tenant is locked on the leader")
+		case locked:
+			cli.WriteField(&w, "protection", "new data; the stored data waits while the tenant is locked on the leader")
 		case t.SubjectsProtectedAt != nil:
 			cli.WriteField(&w, "protection", "all customers' data; users, settings and secrets follow within about a day")
 		default:

@@ -144,12 +144,27 @@ Example:
 				cli.Show(c, v, func(v *offline.VerifyResult) string {
 					return fmt.Sprintf(
 						"The backup is complete: a restore has every record and picture up to entry %d of %s.\nRead: %s, among them %d of the state and %s.\n",
-						v.Index, cli.FormatTime(v.Until), cli.Plural(v.Pieces, "piece"), v.Copies, cli.Plural(v.Pictures, "picture"))
+						v.Index, cli.FormatTime(v.Until), cli.Plural(v.Pieces, "piece"), v.Copies, cli.Plural(v.Pictures, "picture")) +
+						describeTenantKeys(v.TenantKeys)
 				})
 				return nil
 			}
 		},
 	}
+}
+
+// describeTenantKeys names the keys that protected tenants need besides the backup.
+func describeTenantKeys(all []offline.TenantKey) string {
+	if len(all) == 0 {
+		return ""
+	}
+	var w strings.Builder
+	w.WriteString("These tenants' data also needs their keys in the HSM, which are not in the backup and were not tested:\n")
+	for _, k := range all {
+		fmt.Fprintf(&w, "  %s: key %q\n", k.Tenant, k.Label)
+	}
+	w.WriteString("A tenant stays locked unless the node has the --hsm flags and its token has the original key.\n")
+	return w.String()
 }
 
 // largeTempDir prefers /var/tmp, because /tmp is often in memory.
@@ -207,7 +222,7 @@ Example:
 					if d.NotNoted != "" {
 						text += "The cluster will not learn of this drill, because it could not be noted in the backup: " + d.NotNoted + "\n"
 					}
-					return text
+					return text + describeTenantKeys(d.TenantKeys)
 				})
 				return nil
 			}

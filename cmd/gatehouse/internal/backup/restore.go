@@ -103,14 +103,16 @@ Example:
 				if err != nil {
 					return c.FailWithNodeCode(err)
 				}
-				cli.Show(c, done, func(done *offline.RestoreResult) string { return describeRestoreResult(done, r.Until) })
+				cli.Show(c, done, func(done *offline.RestoreResult) string {
+					return describeRestoreResult(done, r.Until, cli.FormatHSMArgs(r.HSM.Config))
+				})
 				return nil
 			}
 		},
 	}
 }
 
-func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
+func describeRestoreResult(r *offline.RestoreResult, asked time.Time, hsmArgs string) string {
 	var w strings.Builder
 	say := func(format string, a ...any) { fmt.Fprintf(&w, format+"\n", a...) }
 	say("The cluster %s was restored up to %s (entry %d). Whatever came later is lost.", r.Cluster, cli.FormatTime(r.Until), r.Index)
@@ -125,7 +127,7 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
 		}
 	}
 	if r.SealFile == "" {
-		say("The HSM unseals it.\nStart it with the same --hsm flags: gatehouse run --data %s", r.Data)
+		say("The HSM unseals it.\nStart it: gatehouse run --data %s%s", r.Data, hsmArgs)
 	} else {
 		say("The key that unseals it is in %s.\nStart it: gatehouse run --data %s", r.SealFile, r.Data)
 	}
@@ -136,6 +138,7 @@ func describeRestoreResult(r *offline.RestoreResult, asked time.Time) string {
 		say("The storage tier keeps %s. If the node cannot reach it, it reads them from the backup: see 'gatehouse tier status'.",
 			cli.Plural(r.Tiered, "picture"))
 	}
+	w.WriteString(describeTenantKeys(r.TenantKeys))
 	if r.Copy {
 		say("This is a copy: the backup was not changed, and backup, webhooks and log forwarding are off. Delete it and its key when you are done.")
 		return w.String()

@@ -76,14 +76,16 @@ Example:
 				if !done.Approvers {
 					c.Warn(noApprovers)
 				}
-				cli.Show(c, done, describeStandbyInit)
+				cli.Show(c, done, func(done *offline.StandbyInitResult) string {
+					return describeStandbyInit(done, cli.FormatHSMArgs(r.HSM.Config))
+				})
 				return nil
 			}
 		},
 	}
 }
 
-func describeStandbyInit(r *offline.StandbyInitResult) string {
+func describeStandbyInit(r *offline.StandbyInitResult, hsmArgs string) string {
 	text := fmt.Sprintf("The standby %s has its new backup and secret.\n", r.ID)
 	if !r.Updated {
 		text = fmt.Sprintf("The standby %s has the cluster %s up to %s (entry %d).\n", r.ID, r.Cluster, cli.FormatTime(r.Until), r.Index)
@@ -91,7 +93,7 @@ func describeStandbyInit(r *offline.StandbyInitResult) string {
 	if r.SealFile != "" {
 		text += fmt.Sprintf("The key that unseals it is in %s.\n", r.SealFile)
 	}
-	return text + fmt.Sprintf("Start it: gatehouse standby --data %s\n", r.Data)
+	return text + fmt.Sprintf("Start it: gatehouse standby --data %s%s\n", r.Data, hsmArgs)
 }
 
 // defineStandbyDir defines --data for a command that talks to a running standby.

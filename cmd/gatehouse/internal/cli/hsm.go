@@ -3,6 +3,7 @@ package cli
 import (
 	"flag"
 	"fmt"
+	"strings"
 
 	"gatehouse/appliance/offline"
 	"gatehouse/store/keys/hsm"
@@ -38,4 +39,16 @@ func HSMArgs(c hsm.Config) []string {
 		return nil
 	}
 	return []string{"--hsm-library", c.Library, "--hsm-token", c.Token, "--hsm-pin-file", c.PINFile}
+}
+
+// FormatHSMArgs returns HSMArgs for the end of a command that a person copies into a shell, each after a space.
+func FormatHSMArgs(c hsm.Config) string {
+	var w strings.Builder
+	for _, arg := range HSMArgs(c) {
+		if strings.Trim(arg, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./") != "" {
+			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+		}
+		w.WriteString(" " + arg)
+	}
+	return w.String()
 }

@@ -66,8 +66,8 @@ Example:
 					return c.FailWithNodeCode(err)
 				}
 				cli.Show(c, out, func(out *offline.JoinResult) string {
-					return fmt.Sprintf("Node %s is a member of cluster %s.\n\nStart it:\n\n  gatehouse run --data %s --listen 0.0.0.0:8443 --name HOST\n\n",
-						out.Node, out.Cluster, out.Data)
+					return fmt.Sprintf("Node %s is a member of cluster %s.\n\nStart it:\n\n  gatehouse run --data %s --listen 0.0.0.0:8443 --name HOST%s\n\n",
+						out.Node, out.Cluster, out.Data, cli.FormatHSMArgs(j.HSM.Config))
 				})
 				return nil
 			}
