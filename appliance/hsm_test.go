@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -180,16 +181,22 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 	for _, n := range c.Nodes {
 		waitForHSMProblem(t, n, "write the right PIN")
 	}
+	testwait.For(t, "the third node is blocked", func() bool {
+		return slices.ContainsFunc(c.Nodes, func(n *appliancetest.Node) bool {
+			return strings.Contains(string(n.Home.Admin.Do(t, "GET", "/v1/seal", nil).Body), "has rejected 2 PINs")
+		})
+	})
 	now := time.Now()
 	testwait.For(t, "the file system's clock", func() bool {
-		token.WritePIN(hsmtest.PIN)
+		token.WritePIN("a wrong PIN") // the node that has not tried it hears of it from the others, which are sealed
 		written, _ := token.Config.PINWritten()
 		return written.After(now)
 	})
-	for _, n := range c.Nodes {
-		waitForHSMProblem(t, n, "gatehouse seal reset-pin")
-	}
 	first.Home.Admin.Do(t, "POST", "/v1/seal/hsm/reset", nil).Want(t, 200)
+	for _, n := range c.Nodes {
+		waitForHSMProblem(t, n, "so it is not tried again")
+	}
+	token.WritePIN(hsmtest.PIN)
 	for _, n := range c.Nodes {
 		n.Serving(t)
 	}

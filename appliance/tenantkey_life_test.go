@@ -6,15 +6,120 @@ import (
 	"time"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/offline"
+	"gatehouse/store/backup"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/tenantfile"
+	"gatehouse/store/testwait"
 )
 
 func protectTenant(t *testing.T, admin *appliancetest.Client, tenant string) {
 	t.Helper()
 	admin.Do(t, "PUT", "/v1/tenants/"+tenant+"/key", appliancetest.JSON(`{"hsm_key":"bank","create":true}`)).Want(t, 200)
 	awaitTenantKey(t, admin, "unlocked")
+}
+
+// approveTenantRequest has one person request an action, and the other approve it. It returns the request's id.
+func approveTenantRequest(t *testing.T, people [2]*appliancetest.Client, tenant string, request map[string]any) string {
+	t.Helper()
+	var all struct{ Requests []struct{ ID, Action string } }
+	at := "/v1/tenants/" + tenant
+	people[0].Do(t, "POST", at+"/requests", appliancetest.JSON(request)).Want(t, 200).JSON(t, &all)
+	for _, r := range all.Requests {
+		if r.Action == request["action"] {
+			people[1].Do(t, "POST", at+"/approval", appliancetest.JSON(map[string]any{"request": r.ID, "approve": true})).Want(t, 200)
+			return r.ID
+		}
+	}
+	t.Fatalf("the request is not among %v", all)
+	return ""
+}
+
+// The pictures of a locked tenant move to the tier. Once it is unlocked, it moves to a cluster without an HSM.
+func TestProtectedTenantMoves(t *testing.T) {
+	token := hsmtest.New(t)
+	n, people := withApprovers(t, withTenantKeys(token))
+	m, admin := fillTenant(t, n.Node), n.Home.Admin
+	protectTenant(t, admin, m.id)
+
+	end := token.Inject(hsmtest.Forbidden)
+	awaitTenantKey(t, admin, "locked")
+	m.staff.Do(t, "PUT", "/v1/holds/"+m.have["held"], appliancetest.JSON(`{"reason":"placed during the lock"}`)).Want(t, 200)
+	tier := t.TempDir()
+	admin.Do(t, "PUT", "/v1/tier", appliancetest.JSON(map[string]any{"target": tier, "after_days": 0})).Want(t, 200)
+	testwait.For(t, "pictures move to the tier", func() bool { return len(picturesIn(t, tier)) >= 4 })
+	end()
+	awaitTenantKey(t, admin, "unlocked")
+	m.shown = m.read(t, m.staff)
+	file := exportOf(t, n.Node, m.id)
+
+	_, recipient, err := tenantfile.GenerateIdentity(false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	export := approveTenantRequest(t, people, m.id, map[string]any{"action": "export", "recipients": []string{recipient}})
+	token.Inject(hsmtest.Forbidden)
+	awaitTenantKey(t, admin, "locked")
+	people[0].Do(t, "GET", "/v1/tenants/"+m.id+"/exports/"+export, nil).Refused(t, "tenant-locked")
+
+	target := appliancetest.Start(t, appliancetest.Config(renewsSoon))
+	target.Home.Admin.Do(t, "PUT", "/v1/tenant-imports/"+m.id+"?name=Moved", file).Want(t, 201)
+	target.Home.Admin.Do(t, "DELETE", "/v1/tenants/"+m.id+"/suspension", nil).Want(t, 200)
+	m.wantSame(t, target.At(m.staff))
+
+	// There it can get a key again.
+	other := hsmtest.New(t)
+	target.Restart(t, func() {
+		target.Change(func(c *appliance.Config) { c.HSM, c.TenantKeyEvery = other.Config, 240*time.Millisecond })
+	})
+	protectTenant(t, target.Home.Admin, m.id)
+	m.wantSame(t, target.At(m.staff))
+}
+
+// A standby takes over while a tenant is locked. The tenant comes back with its key, and can be deleted without it.
+func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
+	token := hsmtest.New(t)
+	old, people := withApprovers(t, withTenantKeys(token))
+	bank := old.Tenant(t)
+	office := bank.Key(t, access.Compliance)
+	selfie := "/v1/sessions/" + bank.Key(t, access.Operator).Filled(t) + "/evidence/selfie"
+	old.until(t)
+	s := newSite(t, old)
+	protectTenant(t, old.Home.Admin, bank.ID)
+	end := token.Inject(hsmtest.Forbidden)
+	awaitTenantKey(t, old.Home.Admin, "locked")
+	s.awaitAll(t, old)
+	if err := old.End(); err != nil {
+		t.Fatal(err)
+	}
+	s.approve(t, backup.OldSiteIsolated, people[:]...)
+	n, _ := s.promote(t, offline.PromoteOptions{}, old)
+	n.Serving(t)
+	people, office = [2]*appliancetest.Client{n.At(people[0]), n.At(people[1])}, n.At(office)
+	admin, at := people[0], "/v1/tenants/"+bank.ID
+	office.Do(t, "GET", selfie, nil, "Purpose: review").Refused(t, "tenant-locked")
+	end()
+	awaitTenantKey(t, admin, "unlocked")
+	office.Do(t, "GET", selfie, nil, "Purpose: review").Want(t, 200)
+
+	token.Inject(hsmtest.Forbidden)
+	awaitTenantKey(t, admin, "locked")
+	admin.Do(t, "PUT", at+"/suspension", nil).Want(t, 200)
+	approveTenantRequest(t, people, bank.ID, map[string]any{"action": "delete"})
+	var last *appliancetest.Response
+	testwait.Until(t, func() bool {
+		admin.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(`{}`)).Want(t, 200) // runs the TICKs, and grows the log
+		last = admin.Do(t, "GET", at+"/certificate", nil).Want(t, 200)
+		return last.Text(t, "complete") == "true"
+	}, func() string { return string(last.Body) + n.Log() })
+	awaitTenantAlarm(t, admin, `gatehouse_alarm{alarm="tenant_locked"} 0`)
+	var left api.TenantKeys
+	if admin.Do(t, "GET", "/v1/tenant-keys", nil).Want(t, 200).JSON(t, &left); len(left.Tenants) > 0 || token.Keys() != 1 {
+		t.Errorf("%+v, and %d keys in the token", left, token.Keys())
+	}
 }
 
 // A restore cannot know that its slot's key is a tenant's, so the node reports it.

@@ -63,7 +63,7 @@ func TestWhatIsCounted(t *testing.T) {
 // Every action needs a kind, except those listed here.
 func TestKindOfEveryAction(t *testing.T) {
 	t.Parallel()
-	others := []string{"audit.", "backup.", "command.", "evidence.", "gallery.", "log.", "node."}
+	others := []string{"audit.", "backup.", "command.", "evidence.", "gallery.", "log.", "node.", "tier."}
 	for _, a := range audit.Actions() {
 		d := read(t, rendered(t, made(t, meta(1), leaves(audit.Leaf{Action: a}))))
 		var kinds []string

@@ -41,7 +41,7 @@ func (k eventKind) description() string {
 		"sign-ins, denials, locked credentials",
 		"configuration, rules, lists, models, tenants, users, clients, cluster and program",
 		"keys, certificates, the seal",
-		"node operation, backups, checkpoints, refused commands",
+		"node operation, backups, the storage tier, checkpoints, refused commands",
 	}[k]
 }
 
