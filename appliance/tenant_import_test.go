@@ -36,6 +36,7 @@ type movingTenant struct {
 	have    map[string]string     // ids, by the names that they have in paths
 	shown   map[string]string     // responses by path
 	bundle  []byte
+	relayed []byte // a bundle of the first cluster's log that the second has made
 	cluster string
 }
 
@@ -181,6 +182,7 @@ func TestTenantMoves(t *testing.T) {
 		t.Errorf("%+v, %v", c, err)
 	}
 
+	m.relayed = staff.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(map[string]any{"cluster": m.cluster})).Want(t, 200).Body
 	third := appliancetest.Start(t)
 	third.Home.Admin.Do(t, "PUT", at, exportOf(t, first, m.id)).Want(t, 201)
 	m.wantAuditTrail(t, third.At(m.staff))
@@ -233,7 +235,10 @@ func (m *movingTenant) wantAuditTrail(t *testing.T, c *appliancetest.Client) {
 		return c.Do(t, "POST", "/v1/audit/exports", appliancetest.JSON(v)).Want(t, 200).Body
 	}
 	for name, b := range map[string][]byte{"old": m.bundle, "imported": export(map[string]any{"cluster": m.cluster}),
-		"part": export(map[string]any{"cluster": m.cluster, "from": 3, "to": 9}), "new": export(`{}`)} {
+		"part": export(map[string]any{"cluster": m.cluster, "from": 3, "to": 9}), "new": export(`{}`), "relayed": m.relayed} {
+		if b == nil {
+			continue
+		}
 		v, err := bundle.Verify(t.Context(), bytes.NewReader(b), bundle.Options{Policy: policy, Now: time.Now(), FirstUse: true})
 		if err != nil || !v.Good {
 			text, _ := json.Marshal(v)

@@ -53,7 +53,7 @@ func TestExportATenant(t *testing.T) {
 
 	signer := regexp.MustCompile(`clu_\S+`).FindString(want(s.as(t, "office", "audit", "key"), 0, tenant))
 	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", signer), 0, "complete and intact")
-	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", "other"), 3, "not signed with")
+	want(gatehouse(t, "tenant", "inspect", file, "--identity", key, "--signed-by", "other"), 2, "not a key")
 	whole, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)

@@ -2,11 +2,14 @@ package main_test
 
 import (
 	"bytes"
+	"crypto/rand"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"golang.org/x/mod/sumdb/note"
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/store/tenantfile"
@@ -37,7 +40,13 @@ func TestImportATenant(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(false, "cut off", "tenant", "import", cut, "--identity", identity)
-	run(false, "not signed", "tenant", "import", file, "--identity", identity, "--signed-by", "another key")
+	_, otherKey, err := note.GenerateKey(rand.Reader, "clu_other/"+tenant+"/e1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for key, want := range map[string]string{otherKey: "not signed", "source.key": "not a key", "": "is empty", " \n": "is empty"} {
+		run(false, want, "tenant", "import", file, "--identity", identity, "--signed-by", key)
+	}
 	run(true, "no import is unfinished", "tenant", "imports")
 	run(false, "no unfinished import", "tenant", "import-abandon", tenant)
 	run(true, "gatehouse tenant resume "+tenant, "tenant", "import", file, "--identity", identity, "--name", "Second Bank")

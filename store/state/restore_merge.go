@@ -291,7 +291,7 @@ func (h *restoreMerger) mergeClients() error {
 		}
 		return true
 	})
-	if err := errors.Join(err, h.copyNewestRows(tenants, matchAnyKey)); err != nil {
+	if err := errors.Join(err, h.mergeTenants()); err != nil {
 		return err
 	}
 	for _, c := range more {

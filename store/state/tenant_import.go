@@ -18,8 +18,8 @@ import (
 // sinceImport is the version from which tenants can be imported.
 const sinceImport = 5
 
-// ImportPatience is how long an import may make no progress before it is abandoned. An upload of 5 TB takes five days
-// at 100 Mbit/s.
+// ImportPatience is how long an import may make no progress before it is abandoned. An IMPORT_ROWS without rows
+// counts as progress, so a long upload of pictures can keep its import alive.
 const ImportPatience = 7 * 24 * time.Hour
 
 const (

@@ -108,13 +108,41 @@ func (h *restoreMerger) dropImports(newest *State) error {
 // reportLaterImports warns of the tenants that the restore empties. Their rows in tenants stay for the audit logs, so
 // their exports would be refused.
 func (h *restoreMerger) reportLaterImports() error {
-	return eachRow(h.newestRows, tenants, func(k []byte, now *command.Tenant) error {
-		if now.Imported != nil && now.Deletion == nil && h.rows.get(tenants, k) == nil {
-			h.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data is gone, and this cluster "+
-				"cannot import it again. To keep the data, restore to a time after %s.", time.Unix(0, now.Imported.AtNs).UTC().Format(time.RFC3339Nano)))
+	return eachRow(h.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
+		if h.isImportedLater(now) {
+			h.report.add(importDropped, now.Id, "imported", fmt.Sprintf("The tenant was imported later. Its data, rules and screening lists are gone, "+
+				"so it is suspended, and this cluster cannot import it again. To keep the data, restore to a time after %s.",
+				time.Unix(0, now.Imported.AtNs).UTC().Format(time.RFC3339Nano)))
 		}
 		return nil
 	})
+}
+
+func (h *restoreMerger) isImportedLater(now *command.Tenant) bool {
+	return now.Imported != nil && now.Deletion == nil && h.rows.get(tenants, key(now.Id)) == nil
+}
+
+// mergeTenants takes the newest rows of the tenants, and suspends those that were imported later. Their clients still
+// work, and would otherwise have customers approved without the tenant's rules and screening lists.
+func (h *restoreMerger) mergeTenants() error {
+	var emptied []*command.Tenant
+	err := eachRow(h.newestRows, tenants, func(_ []byte, now *command.Tenant) error {
+		if h.isImportedLater(now) && now.SuspendedNs == 0 {
+			emptied = append(emptied, now)
+		}
+		return nil
+	})
+	if err := errors.Join(err, h.copyNewestRows(tenants, matchAnyKey)); err != nil {
+		return err
+	}
+	for _, t := range emptied {
+		a := h.newApplier(t.Id)
+		t.SuspendedNs = max(a.ProposedAtNs, t.Imported.AtNs)
+		if err := errors.Join(a.store(tenants, key(t.Id), t), h.flushWrites(&a.tx)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // findImports notes the unfinished imports for isBeingImported, and checks that none has the id of a tenant.

@@ -144,7 +144,8 @@ func (g *Staging) setTenant(k, v []byte) error {
 	for _, l := range g.Logs { // after an earlier transfer, the cluster that wrote a log is not the one that signs it now
 		for _, earlier := range t.Imported.GetLogs() {
 			if earlier.Origin == l.Origin {
-				l.Checkpoint, l.Keys = earlier.Checkpoint, earlier.Keys
+				// Each cluster on the way has signed bundles of this log, so the keys of all of them stay.
+				l.Checkpoint, l.Keys = earlier.Checkpoint, slices.Compact(slices.Sorted(slices.Values(slices.Concat(earlier.Keys, l.Keys))))
 			}
 		}
 		if hasKeyOfOtherLog(l) {

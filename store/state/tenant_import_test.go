@@ -159,18 +159,44 @@ func TestUnfinishedImport(t *testing.T) {
 	w.importTenant(x)
 }
 
+func TestImportWithoutNewRowsMakesProgress(t *testing.T) {
+	w := target(t)
+	w.ok(w.beginImport("file"))
+	w.ok(w.tick(w.now + 6*day))
+	w.ok(w.command(command.Type_IMPORT_ROWS, "", &command.ImportRows{Tenant: "ten_a", Attempt: w.unfinished().Attempt}))
+	if w.ok(w.tick(w.now + 6*day)); w.unfinished() == nil {
+		t.Fatal("it is abandoned six days after its last progress")
+	}
+	if w.ok(w.tick(w.now + 2*day)); w.unfinished() != nil {
+		t.Error("it is kept eight days after its last progress")
+	}
+}
+
+func (w *world) wantConflict(g *state.Staging, want state.ImportConflict) {
+	w.t.Helper()
+	w.view(func(v *state.View) {
+		if got, err := g.FindConflict(v); err != nil || got == nil || *got != want {
+			w.t.Errorf("conflict %+v, %v, want %+v", got, err, want)
+		}
+	})
+}
+
 func TestImportTakesNothingFromOtherTenants(t *testing.T) {
 	x := source(t).export()
 	g, err := x.stage(t, "clu_b")
 	must(t, err)
 	sameKey, sameID := client("ten_b", "cli_other"), client("ten_b", "cli_admin")
 	sameKey.Key = hash("key of ten_acli_admin")
-	for _, c := range []*command.Client{sameKey, sameID} {
+	for c, want := range map[*command.Client]state.ImportConflict{
+		sameKey: {Kind: state.ConflictKey, Item: "cli_admin", Tenant: "ten_b", Holder: "cli_other"},
+		sameID:  {Kind: state.ConflictPrincipal, Item: "cli_admin", Tenant: "ten_b"},
+	} {
 		w := target(t)
 		w.ok(w.command(command.Type_CREATE_CLIENT, "ten_b", &command.CreateClient{Client: c}))
 		if refusal := w.importRows(g); refusal != string(state.CredentialTaken) {
 			t.Errorf("%s: refusal %q", c.Id, refusal)
 		}
+		w.wantConflict(g, want)
 		w.wantConsistent()
 	}
 
@@ -182,6 +208,7 @@ func TestImportTakesNothingFromOtherTenants(t *testing.T) {
 	must(t, err)
 	w.importRows(g)
 	w.wantRefusal(w.command(command.Type_FINISH_IMPORT, "", g.Finish(w.unfinished(), []byte("wrapped"))), state.CredentialTaken)
+	w.wantConflict(g, state.ImportConflict{Kind: state.ConflictTokenIssuer, Item: issuer.Issuer, Tenant: "ten_b"})
 
 	w = target(t)
 	w.ok(w.beginImport("file"))
@@ -247,6 +274,7 @@ func TestRestoreToBeforeTheEndOfAnImport(t *testing.T) {
 		backup := filepath.Join(t.TempDir(), "state.db")
 		must(t, errors.Join(err, os.WriteFile(backup, b, 0o600)))
 		w.importTenant(x)
+		w.ok(w.command(command.Type_SUSPEND_TENANT, "", &command.SuspendTenant{Tenant: "ten_a", Resume: true}))
 		then, err := state.Open(backup, false)
 		must(t, err)
 		t.Cleanup(func() { then.Close() })
@@ -256,6 +284,14 @@ func TestRestoreToBeforeTheEndOfAnImport(t *testing.T) {
 		}) {
 			t.Errorf("no warning: %v", report)
 		}
+		must(t, then.View(func(v *state.View) error {
+			emptied, err1 := v.Tenant("ten_a")
+			other, err2 := v.Tenant("ten_b")
+			if emptied.GetSuspendedNs() == 0 || other.GetSuspendedNs() != 0 {
+				t.Errorf("only the first must be suspended: %v, %v", emptied, other)
+			}
+			return errors.Join(err1, err2)
+		}))
 		if findings, err := then.Check(t.Context(), nil, nil); err != nil || len(findings) > 0 {
 			t.Error(findings, err)
 		}

@@ -62,8 +62,34 @@ func (s *Service) propose(ctx context.Context, c access.Caller, t command.Type, 
 // errStillUpgrading means that a scan of all sessions has yet to end, which the next TICKs see to.
 var errStillUpgrading = errors.New("a scan of all sessions is under way")
 
+// errConflict means that another tenant has something that must be unique in the cluster.
+var errConflict = errors.New("a conflict with another tenant")
+
+const abandon = "'gatehouse tenant import-abandon'"
+
+// nameConflict replaces a refusal for errConflict, which names nothing, with one that names the item and the tenant.
+func (u *upload) nameConflict(ctx context.Context, refusal error) error {
+	var c *state.ImportConflict
+	err := u.Cluster.Read(ctx)
+	if err == nil {
+		err = u.State.View(func(v *state.View) (err error) { c, err = u.staging.FindConflict(v); return err })
+	}
+	if err != nil || c == nil {
+		return refusal
+	}
+	const again = " and import the file again, or use " + abandon
+	switch c.Kind {
+	case state.ConflictKey, state.ConflictCertificate:
+		return problem.New(problem.Exists, "the imported client %.64q has the same %s as client %s of tenant %s", c.Item, c.Kind, c.Holder, c.Tenant).
+			WithAdvice("revoke the other tenant's client" + again)
+	case state.ConflictPrincipal:
+		return problem.New(problem.Exists, "tenant %s also has the %s %.64q", c.Tenant, c.Kind, c.Item).
+			WithAdvice("an id cannot be changed, so use " + abandon + " and import the export into another cluster")
+	}
+	return problem.New(problem.Exists, "tenant %s has the same %s (%.200q)", c.Tenant, c.Kind, c.Item).WithAdvice("remove it from that tenant" + again)
+}
+
 func refusalError(r state.Refusal, otherwise error) error {
-	const abandon = "'gatehouse tenant import-abandon'"
 	switch r {
 	case state.Exists:
 		return problem.New(problem.Exists, "this cluster already has the tenant, or one of its pictures").WithAdvice("see 'gatehouse tenant list'")
@@ -71,7 +97,7 @@ func refusalError(r state.Refusal, otherwise error) error {
 		return problem.New(problem.Exists, "another tenant has this name").WithField("name").WithAdvice("import it under another name, with --name")
 	case state.CredentialTaken:
 		return problem.New(problem.Exists, "another tenant has one of this tenant's API keys, certificates or ids, or its token issuer and audience").
-			WithAdvice("remove it from the other tenant and import the file again, or use " + abandon)
+			WithAdvice("remove it from the other tenant and import the file again, or use " + abandon).WithCause(errConflict)
 	case state.OtherPackInUse:
 		return problem.New(problem.ClusterState, "this cluster is in a model migration").WithAdvice("retire the other model pack first")
 	case state.StillUpgrading:

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
@@ -23,6 +24,8 @@ const (
 	blobWriters = 8
 	// maxBufferedBlob is the size up to which a blob is stored in the background. Nearly all pictures are smaller.
 	maxBufferedBlob = 4 << 20
+	// progressEvery is how often an upload of blobs is recorded as progress.
+	progressEvery = time.Hour
 )
 
 // receive reads the whole file: the blobs into the cluster's store, where nothing names them yet, and all else into the
@@ -94,10 +97,24 @@ func (u *upload) checkTemplate(row []byte) error {
 	return err
 }
 
+// reportProgress keeps the import from being abandoned while its blobs arrive, with an IMPORT_ROWS that adds nothing.
+func (u *upload) reportProgress(ctx context.Context, is *command.TenantImport) {
+	if u.Now().Sub(time.Unix(0, max(is.ProgressNs, u.reportedNs))) < progressEvery {
+		return
+	}
+	u.reportedNs = u.Now().UnixNano()
+	p := &command.ImportRows{Tenant: is.Tenant, Attempt: is.Attempt, From: is.Rows, Digest: is.Digest}
+	if err := u.propose(ctx, u.caller, command.Type_IMPORT_ROWS, p); err != nil { // there are days left to try again
+		u.Log.Warn("the progress of an import could not be recorded", "tenant", is.Tenant, "error", err)
+	}
+}
+
 func (u *upload) addBlob(ctx context.Context, writers *errgroup.Group, b *tenantfile.Blob) error {
-	if _, err := u.loadAttempt(u.attempt.Attempt); err != nil { // so that an abandoned upload does not go on for hours
+	is, err := u.loadAttempt(u.attempt.Attempt) // so that an abandoned upload does not go on for hours
+	if err != nil {
 		return err
 	}
+	u.reportProgress(ctx, is)
 	if b.Size > maxBufferedBlob {
 		return u.Blobs.Import(ctx, b.Name, b, b.Size)
 	}

@@ -144,9 +144,11 @@ func checkTarget(v *state.View, tenant string) error {
 	case t.Deletion != nil:
 		return problem.New(problem.Exists, "this cluster has deleted the tenant, and keeps its id for the audit log").
 			WithAdvice("import the export into another cluster")
+	case t.Imported != nil:
+		return problem.New(problem.Exists, "this cluster already has the tenant, and cannot import it a second time").
+			WithAdvice("if a restore to a time before the import has emptied it, import the export into another cluster")
 	}
-	return problem.New(problem.Exists, "this cluster already has the tenant").
-		WithAdvice("to catch up on later erasures, use 'gatehouse tenant apply-erasures'")
+	return problem.New(problem.Exists, "this cluster already has the tenant, which was created here").WithAdvice("import the export into another cluster")
 }
 
 // Imports returns the imports that are unfinished, or whose rows are still being deleted.

@@ -28,6 +28,8 @@ type upload struct {
 	request *command.BeginImport
 	attempt *command.TenantImport // as the last BEGIN_IMPORT left it
 	staging *state.Staging
+
+	reportedNs int64 // when reportProgress last tried
 }
 
 func (u *upload) run(ctx context.Context) (_ *command.Tenant, err error) {
@@ -54,7 +56,11 @@ func (u *upload) run(ctx context.Context) (_ *command.Tenant, err error) {
 	if err := u.staging.Check(ctx); err != nil {
 		return nil, scratchError(err)
 	}
-	return u.commit(ctx)
+	t, err := u.commit(ctx)
+	if errors.Is(err, errConflict) {
+		return nil, u.nameConflict(ctx, err)
+	}
+	return t, err
 }
 
 func (u *upload) openStaging(path string) error {

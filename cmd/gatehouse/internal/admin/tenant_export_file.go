@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/mod/sumdb/note"
+
 	"gatehouse/appliance/offline/unpack"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/id"
@@ -94,10 +96,11 @@ Example:
 			source := defineExportSource(fs)
 			return func(ctx context.Context, c *cli.Call, args []string) error {
 				return source.read(ctx, c, args, func(r *tenantfile.Reader) error {
-					if err := r.Verify(); err != nil {
+					subjects, err := unpack.CountSubjects(r)
+					if err != nil {
 						return err
 					}
-					cli.Show(c, newExportReport(r), (*exportReport).describe)
+					cli.Show(c, newExportReport(r, subjects), (*exportReport).describe)
 					return nil
 				})
 			}
@@ -110,15 +113,16 @@ type exportReport struct {
 	Manifest     tenantfile.Manifest `json:"manifest"`
 	Digest       string              `json:"digest"`
 	SignedBy     []string            `json:"signed_by"`
+	Subjects     int                 `json:"subjects"`
 	Files        int64               `json:"files"`
 	FileBytes    int64               `json:"file_bytes"`
 	FilesDeleted int64               `json:"files_deleted"`
 }
 
-func newExportReport(r *tenantfile.Reader) *exportReport {
+func newExportReport(r *tenantfile.Reader, subjects int) *exportReport {
 	s := r.Summary
 	files := r.Manifest.Rows(tenantfile.BlobsTable) - s.DeletedBlobs
-	return &exportReport{r.Manifest, hex.EncodeToString(s.Digest[:]), r.SignedBy, files, s.BlobBytes, s.DeletedBlobs}
+	return &exportReport{r.Manifest, hex.EncodeToString(s.Digest[:]), r.SignedBy, subjects, files, s.BlobBytes, s.DeletedBlobs}
 }
 
 func (x *exportReport) describe() string {
@@ -129,7 +133,7 @@ func (x *exportReport) describe() string {
 	cli.WriteField(&w, "export", m.ID)
 	cli.WriteField(&w, "source", fmt.Sprintf("cluster %s, release %s, entry %d", m.Cluster, cli.OneLine(m.Release), m.Index))
 	cli.WriteField(&w, "data of", cli.FormatTime(time.Unix(0, m.TimeNs)))
-	cli.WriteField(&w, "subjects", fmt.Sprint(m.Rows(tenantfile.SubjectsTable)))
+	cli.WriteField(&w, "subjects", fmt.Sprint(x.Subjects))
 	cli.WriteField(&w, "sessions", fmt.Sprint(m.Rows("sessions")))
 	cli.WriteField(&w, "files", fmt.Sprintf("%d, with %d bytes", x.Files, x.FileBytes))
 	if x.FilesDeleted > 0 {
@@ -163,7 +167,7 @@ Example:
 			out := fs.String("out", "", "create this `DIR`")
 			subject := fs.String("subject", "", "write only the folder of the subject with this `ID`")
 			return func(ctx context.Context, c *cli.Call, args []string) error {
-				if *out == "" || *subject != "" && id.Check(id.Subject, *subject) != nil {
+				if *out == "" || isFlagGiven(fs, "subject") && id.Check(id.Subject, *subject) != nil {
 					return fmt.Errorf("%w: requires --out DIR, and --subject must be an id that begins with sub_", cli.ErrUsage)
 				}
 				if _, err := os.Lstat(*out); err == nil {
@@ -190,13 +194,46 @@ Example:
 }
 
 // exportSource holds the flags that open an export.
-type exportSource struct{ identity, signedBy string }
+type exportSource struct {
+	flags              *flag.FlagSet
+	identity, signedBy string
+}
 
 func defineExportSource(fs *flag.FlagSet) *exportSource {
-	s := &exportSource{}
+	s := &exportSource{flags: fs}
 	fs.StringVar(&s.identity, "identity", "", "decrypt with the secret key in this `FILE`")
 	fs.StringVar(&s.signedBy, "signed-by", "", "refuse the export unless this `KEY` of the tenant's audit log has signed it")
 	return s
+}
+
+// isFlagGiven tells an empty value, such as a failed "$(cat FILE)" leaves, from a flag that was left out.
+func isFlagGiven(fs *flag.FlagSet, name string) (given bool) {
+	fs.Visit(func(f *flag.Flag) { given = given || f.Name == name })
+	return given
+}
+
+// checkUsage checks the arguments and the flags. It does not repeat a bad --signed-by, which may be a secret key.
+func (s *exportSource) checkUsage(args []string) error {
+	if len(args) != 1 || s.identity == "" {
+		return fmt.Errorf("%w: requires the export's FILE and --identity FILE", cli.ErrUsage)
+	}
+	if !isFlagGiven(s.flags, "signed-by") {
+		return nil
+	}
+	if s.signedBy = strings.TrimSpace(s.signedBy); s.signedBy == "" {
+		return fmt.Errorf("%w: --signed-by is empty; give the line that 'gatehouse audit key' prints for the tenant in the source", cli.ErrUsage)
+	}
+	if _, err := note.NewVerifier(s.signedBy); err != nil {
+		return fmt.Errorf("%w: --signed-by is not a key; give the line that 'gatehouse audit key' prints, not the name of a file", cli.ErrUsage)
+	}
+	return nil
+}
+
+// warnOfUncheckedSigner warns if nobody has said who must have signed an export. r has been read to its end.
+func (s *exportSource) warnOfUncheckedSigner(c *cli.Call, r *tenantfile.Reader) {
+	if s.signedBy == "" {
+		c.Warn("without --signed-by it is not checked who made the export; it is signed by " + cli.OneLine(strings.Join(r.SignedBy, " and ")))
+	}
 }
 
 // maxIdentitySize limits an identity file, which may hold several keys.
@@ -204,8 +241,8 @@ const maxIdentitySize = 1 << 20
 
 // read calls do with a reader of the export that args names, and reports a bad file as refused input.
 func (s *exportSource) read(ctx context.Context, c *cli.Call, args []string, do func(*tenantfile.Reader) error) error {
-	if len(args) != 1 || s.identity == "" {
-		return fmt.Errorf("%w: requires the export's FILE and --identity FILE", cli.ErrUsage)
+	if err := s.checkUsage(args); err != nil {
+		return err
 	}
 	identity, err := cli.ReadSmall(s.identity, maxIdentitySize)
 	if err != nil {
@@ -226,7 +263,9 @@ func (s *exportSource) read(ctx context.Context, c *cli.Call, args []string, do 
 		return &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)}
 	}
 	defer r.Secrets.Clear()
-	err = do(r)
+	if err = do(r); err == nil {
+		s.warnOfUncheckedSigner(c, r)
+	}
 	if errors.Is(err, tenantfile.ErrIncomplete) || errors.Is(err, tenantfile.ErrDamaged) || errors.Is(err, unpack.ErrNoSubject) {
 		return &cli.InputError{File: args[0], Err: err}
 	}
@@ -239,9 +278,10 @@ func (s *exportSource) open(file io.Reader, identity []byte) (*tenantfile.Reader
 		return nil, err
 	}
 	r, err := tenantfile.NewReader(plain)
-	if key := strings.TrimSpace(s.signedBy); err == nil && key != "" {
+	if key := s.signedBy; err == nil && key != "" {
 		if !slices.Contains(r.Manifest.Keys, key) {
-			return nil, errors.New("the export is not signed with the key of --signed-by; check that this is the current key of the tenant's audit log")
+			return nil, fmt.Errorf("the export is not signed with the key of --signed-by; give the key that the log %s had at the time of the export, "+
+				"which 'gatehouse audit trust' in the source still lists after a restore or a key rotation", cli.OneLine(r.Manifest.Origin))
 		}
 		r.RequireSigner(key)
 	}

@@ -29,7 +29,8 @@ file decrypts it here and is not sent. The tenant arrives suspended, with the id
 and users that it had; 'tenant resume' lets it work.
 
 Anyone who knows your public key can encrypt a file to it. --signed-by refuses an export
-that the source cluster did not sign. Give it what 'audit key' prints for the tenant there.
+that the source cluster did not sign. Give it what 'audit key' printed for the tenant there
+at the time of the export.
 
 If the import is interrupted, run the same command again. 'tenant import-abandon' deletes
 what it has added instead.
@@ -86,6 +87,7 @@ func describeImports(all *api.TenantImports) string {
 		}
 		fmt.Fprintf(&w, "%s  %s  from %s: %s\n", cli.OneLine(is.Tenant), cli.OneLine(is.Organisation), cli.OneLine(is.Cluster), status)
 	}
+	w.WriteString("While an import is listed, no model migration can start, and no node sweeps the pictures that no record refers to.\n")
 	return w.String()
 }
 
@@ -105,8 +107,8 @@ func abandonImport(ctx context.Context, c *cli.Call, args []string) error {
 // importTenant reads the export twice, to verify it and to send it, because its plaintext must never be stored. It opens
 // each file once, so that the identity may come from a pipe, and the export cannot be exchanged between the two passes.
 func importTenant(ctx context.Context, c *cli.Call, args []string, source *exportSource, name string) error {
-	if len(args) != 1 || source.identity == "" {
-		return fmt.Errorf("%w: requires the export's FILE and --identity FILE", cli.ErrUsage)
+	if err := source.checkUsage(args); err != nil {
+		return err
 	}
 	f, size, err := openRegularFile(args[0])
 	if err != nil {
@@ -132,9 +134,7 @@ func importTenant(ctx context.Context, c *cli.Call, args []string, source *expor
 	if err != nil {
 		return cmp.Or[error](ctx.Err(), &cli.InputError{File: args[0], Err: cli.UnwrapPathError(err)})
 	}
-	if strings.TrimSpace(source.signedBy) == "" {
-		c.Warn("without --signed-by it is not checked who made the export; it is signed by " + verified.SignedBy[0])
-	}
+	source.warnOfUncheckedSigner(c, verified)
 	open := func() io.Reader {
 		plain, err := tenantfile.Decrypt(fromStart("MiB sent"), bytes.NewReader(identity))
 		if err != nil {

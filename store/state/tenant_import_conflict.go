@@ -1,0 +1,77 @@
+package state
+
+import (
+	"errors"
+
+	"gatehouse/store/command"
+)
+
+// ConflictKind names what two tenants of a cluster cannot share.
+type ConflictKind string
+
+// These are the reasons for which an import is refused as CredentialTaken.
+const (
+	ConflictKey         ConflictKind = "API key"
+	ConflictCertificate ConflictKind = "certificate"
+	ConflictPrincipal   ConflictKind = "client or user id"
+	ConflictWebhook     ConflictKind = "webhook id"
+	ConflictTokenIssuer ConflictKind = "token issuer and audience"
+)
+
+// ImportConflict describes something of an imported tenant that another tenant has too.
+type ImportConflict struct {
+	Kind   ConflictKind
+	Item   string // the imported client, user or webhook, or the issuer
+	Tenant string // the other one
+	Holder string // the other tenant's client, for a key or a certificate
+}
+
+// FindConflict returns the first reason why the cluster in target refuses the rows as CredentialTaken, or nil.
+func (g *Staging) FindConflict(target *View) (found *ImportConflict, err error) {
+	records, err1 := target.TenantRecords()
+	imports, err2 := target.Imports()
+	if err := errors.Join(err1, err2); err != nil {
+		return nil, err
+	}
+	for _, is := range imports {
+		records = append(records, &command.Tenant{Id: is.Tenant})
+	}
+	err = g.state.View(func(own *View) error {
+		for _, other := range records {
+			if found == nil && other.Id != g.Tenant {
+				found = g.conflictWith(own, target, other)
+			}
+		}
+		return nil
+	})
+	return found, err
+}
+
+func (g *Staging) conflictWith(own, target *View, other *command.Tenant) (found *ImportConflict) {
+	if a, b := g.tenant.GetTokenIssuer(), other.TokenIssuer; a != nil && a.Issuer == b.GetIssuer() && a.Audience == b.GetAudience() {
+		return &ImportConflict{Kind: ConflictTokenIssuer, Item: a.Issuer, Tenant: other.Id}
+	}
+	findID := func(kind ConflictKind, ours, theirs table) {
+		own.scan(ours, tenantPrefix(g.Tenant), nil, func(k, _ []byte) bool {
+			if id := splitKey(k, 2)[1]; found == nil && target.get(theirs, key(other.Id, id)) != nil {
+				found = &ImportConflict{Kind: kind, Item: id, Tenant: other.Id}
+			}
+			return found == nil
+		})
+	}
+	for _, ours := range []table{clients, users} {
+		findID(ConflictPrincipal, ours, clients)
+		findID(ConflictPrincipal, ours, users)
+	}
+	findID(ConflictWebhook, webhooks, webhooks)
+	own.scan(credentials, nil, nil, func(k, client []byte) bool {
+		if holder := target.get(credentials, k); found == nil && holder != nil && firstPart(holder) == other.Id {
+			found = &ImportConflict{Kind: ConflictKey, Item: splitKey(client, 2)[1], Tenant: other.Id, Holder: splitKey(holder, 2)[1]}
+			if firstPart(k) == byCertificate {
+				found.Kind = ConflictCertificate
+			}
+		}
+		return found == nil
+	})
+	return found
+}
