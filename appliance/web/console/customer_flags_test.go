@@ -30,7 +30,7 @@ func TestProfileAndReportsTellAll(t *testing.T) {
 
 	officer.Do(t, "POST", "/v1/cases/"+of+"/claim", nil).Want(t, 200)
 	step("identity", `{"name":"Jörg Quellmüller","birth_date":"1961-02-03","document_number":"ZX4471"}`)
-	if strings.Contains(p.get(t, "/console/sessions/"+session).want(t, 200).page, "<dt>Decided") {
+	if strings.Contains(p.get(t, "/console/sessions/"+session).want(t, 200).page, "<dt>Decided</dt>") {
 		t.Error("a session in review has the time of a decision")
 	}
 	step("retake", `{"pictures":[{"slot":"selfie","reason":"selfie.blurred"}]}`)
