@@ -32,7 +32,7 @@ func main() {
 type settings struct {
 	binary, samples, dir, figures string
 	kills, rounds, minutes        int
-	sessions                      int
+	sessions, visits              int
 	nemesis, doc, releases        string
 	seed                          uint64
 	document, selfie, specimen    []byte
@@ -50,6 +50,7 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.minutes, "minutes", 20, "three: begin no round after `N` minutes")
 	flag.StringVar(&s.nemesis, "nemesis", "", "three: only these `NAMES`, with commas")
 	flag.IntVar(&s.sessions, "sessions", 100_000, "standby: the cluster holds `N` sessions")
+	flag.IntVar(&s.visits, "visits", 1, "standby: each customer has `N` of the sessions, and only the first keeps pictures, which are slow to copy")
 	flag.StringVar(&s.doc, "doc", "", "three, standby: write what was found into this `FILE`")
 	flag.StringVar(&s.releases, "releases", "build/field",
 		"field: this release in DIR/now, another one in DIR/next, and a bare server in `DIR`/debian, which is made")
@@ -60,10 +61,10 @@ func run(ctx context.Context) error {
 			return err
 		}
 	}
-	if flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 ||
+	if flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 ||
 		!slices.Contains([]string{"", "cluster", "failover", "field", "standby", "three", "upgrade"}, what) {
 		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field [--releases DIR]|upgrade|three " +
-			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--doc FILE]]")
+			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {
 		var err error

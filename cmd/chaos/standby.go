@@ -27,7 +27,8 @@ const standbyHeading = "## Loss of a site\n"
 // standby measures the loss of a site and the promotion of its standby.
 func (s *settings) standby(ctx context.Context, f *figures) error {
 	began := time.Now()
-	r, err := sitetest.Run(ctx, sitetest.Config{Binary: s.binary, Dir: s.dir, Sessions: s.sessions, Seed: s.seed, Document: s.document, Selfie: s.selfie,
+	r, err := sitetest.Run(ctx, sitetest.Config{Binary: s.binary, Dir: s.dir, Sessions: s.sessions, Visits: s.visits, Seed: s.seed,
+		Document: s.document, Selfie: s.selfie,
 		Tell: func(format string, args ...any) {
 			fmt.Printf("%7.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, args...))
 		}})
@@ -75,13 +76,14 @@ func standbySection(r *sitetest.Report, seed uint64) []byte {
 	var b bytes.Buffer
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	say("\nWritten by `make chaos-standby`; do not edit this section. Measured once, on %s, on %d cores of one machine, which both sites, the "+
-		"archive and the client share: `go run ./cmd/chaos standby --sessions %d --seed %d`.\n",
-		r.Began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.Sessions, seed)
+		"archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
+		r.Began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.Sessions, r.Visits, seed)
 	say("Three nodes, a standby and an S3 server with the backup each have their own network namespace. The cluster holds %d generated, decided "+
-		"sessions, each with a face and two placeholder files of 64 bytes for its pictures. Once the standby has caught up, a client adds up to "+
+		"sessions: %d identity verifications, each with a face and two placeholder files of 64 bytes for its pictures, and %d "+
+		"re-authentications whose selfies were discarded. Once the standby has caught up, a client adds up to "+
 		"five sessions a second, each with a real picture. Then the cluster is cut off from the archive and the standby. The client writes for five "+
 		"more seconds, and two administrators confirm that the site is isolated and promote the standby. They are scripted, so the times include "+
-		"no human decision.\n", r.Sessions)
+		"no human decision.\n", r.Sessions, r.Sessions/r.Visits, r.Sessions-r.Sessions/r.Visits)
 	say("| | measured | goal |\n|---|---:|---:|")
 	say("| RPO: the age of the oldest lost write at the cut | %.1f s | %.0f s |", r.RPO.Seconds(), standbyRPO.Seconds())
 	say("| writes before the cut that were lost | %d of %d | |", r.Lost, r.Writes)

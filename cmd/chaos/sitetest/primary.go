@@ -74,7 +74,8 @@ func (r *run) fill(ctx context.Context, c *localcluster.Cluster) error {
 		return err
 	}
 	r.Tell("%s is filled with %d sessions", first.Name, r.Sessions)
-	_, err = past.FillForCopying(ctx, os.Stdout, first.Host.Data(), past.Owner{Tenant: branch.Tenant, Client: branch.Client.Id}, r.Sessions)
+	_, err = past.FillForCopying(ctx, os.Stdout, first.Host.Data(), past.Owner{Tenant: branch.Tenant, Client: branch.Client.Id},
+		r.Sessions/r.Visits, r.Visits)
 	return err
 }
 

@@ -31,6 +31,7 @@ type Config struct {
 	Binary           string
 	Dir              string // for the disks, the archive and the logs
 	Sessions         int    // decided sessions that the cluster holds before the writes begin
+	Visits           int    // sessions of each customer, of which only the first keeps a face and pictures; divides Sessions
 	Seed             uint64 // chooses the moment of the cut
 	Document, Selfie []byte // of one person
 	Tell             func(format string, args ...any)
@@ -38,8 +39,8 @@ type Config struct {
 
 // Report is the result of a run.
 type Report struct {
-	Began    time.Time
-	Sessions int
+	Began            time.Time
+	Sessions, Visits int
 	// Writes were acknowledged before the cut, and Lost of them are not on the new site. Stranded were acknowledged
 	// after it.
 	Writes, Lost, Stranded int
@@ -68,7 +69,7 @@ type run struct {
 // Run builds both sites and loses the first. Errors: testbed.ErrRoot and testbed.ErrAbsent if this machine cannot.
 func Run(ctx context.Context, c Config) (_ *Report, err error) {
 	r := &run{Config: c, began: time.Now()}
-	r.report = Report{Began: r.began, Sessions: c.Sessions}
+	r.report = Report{Began: r.began, Sessions: c.Sessions, Visits: c.Visits}
 	if r.bed, err = testbed.Open(ctx, testbed.Config{Dir: filepath.Join(c.Dir, "lab"), Seed: c.Seed}); err != nil {
 		return nil, err
 	}

@@ -67,13 +67,14 @@ type decider struct {
 // Fill fills a data directory with sessions of one outcome: state.Approved, or state.InReview, which leaves a
 // case. It returns the number added.
 func Fill(ctx context.Context, progress io.Writer, data string, by Owner, outcome string, sessions int) (added int, err error) {
-	return fill(ctx, progress, data, by, outcome, sessions, (&links{dir: filepath.Join(data, "blobs")}).add)
+	return fill(ctx, progress, data, by, outcome, sessions, 1, (&links{dir: filepath.Join(data, "blobs")}).add)
 }
 
 // FillForCopying is like Fill with approved sessions, but gives each picture a small file of its own that matches its
-// name, so that other nodes and a backup accept it.
-func FillForCopying(ctx context.Context, progress io.Writer, data string, by Owner, sessions int) (added int, err error) {
-	return fill(ctx, progress, data, by, state.Approved, sessions, func(random []byte) ([]byte, error) {
+// name, so that other nodes and a backup accept it. Each customer has visits sessions: an identity verification, and
+// then re-authentications whose selfies are discarded.
+func FillForCopying(ctx context.Context, progress io.Writer, data string, by Owner, customers, visits int) (added int, err error) {
+	return fill(ctx, progress, data, by, state.Approved, customers, visits, func(random []byte) ([]byte, error) {
 		content := bytes.Repeat(random, linkSize/len(random))
 		sum := sha256.Sum256(content)
 		path, err := blobPath(filepath.Join(data, "blobs"), sum[:])
@@ -94,7 +95,7 @@ func blobPath(blobs string, sum []byte) (string, error) {
 	return filepath.Join(dir, name), os.MkdirAll(dir, 0o700)
 }
 
-func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcome string, sessions int, blobs addBlob) (added int, err error) {
+func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcome string, customers, visits int, blobs addBlob) (added int, err error) {
 	m, err := open(data)
 	if err != nil {
 		return 0, err
@@ -124,17 +125,17 @@ func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 	beside.Go(func() { seals.Run(sealing) })
 	beside.Go(func() { d.tickEvery(sealing, events.AnchorEvery) })
 	var done atomic.Int64
-	err = figure.Each(ctx, progress, "sessions", sessions, writers, func(ctx context.Context, _ int) error {
-		err := d.runSession(ctx)
+	err = figure.Each(ctx, progress, "customers", customers, writers, func(ctx context.Context, _ int) error {
+		err := d.runCustomer(ctx, visits)
 		if err == nil {
-			done.Add(1)
+			done.Add(int64(visits))
 		}
 		return err
 	})
 	stop()
 	beside.Wait()
 	if err == nil {
-		err = errors.Join(d.tick(ctx), seals.Seal(ctx))
+		err = errors.Join(d.tickUntilIdle(ctx), seals.Seal(ctx))
 	}
 	return int(done.Load()), err
 }
@@ -175,6 +176,14 @@ func (d *decider) tick(ctx context.Context) error {
 	return err
 }
 
+// tickUntilIdle also does the work that is due, such as discarding selfies.
+func (d *decider) tickUntilIdle(ctx context.Context) (err error) {
+	for due := true; due && err == nil; {
+		err = errors.Join(d.tick(ctx), d.State.View(func(v *state.View) error { due = v.HasDueWork(time.Now().UnixNano()); return nil }))
+	}
+	return err
+}
+
 func (d *decider) tickEvery(ctx context.Context, t time.Duration) {
 	tick := time.NewTicker(t)
 	defer tick.Stop()
@@ -188,16 +197,22 @@ func (d *decider) tickEvery(ctx context.Context, t time.Duration) {
 	}
 }
 
-// runSession takes a session from creation to its decision, which enrols its face.
-func (d *decider) runSession(ctx context.Context) error {
+// runCustomer verifies a new customer, and re-authenticates them on each further visit.
+func (d *decider) runCustomer(ctx context.Context, visits int) error {
+	person := id.New(id.Subject, time.Now(), rand.Reader)
+	u, wrapped, err := d.key.NewSubject(person)
+	for kind := state.KindIdentity; visits > 0 && err == nil; kind, visits = state.KindReauthentication, visits-1 {
+		err = d.runSession(ctx, kind, person, u, wrapped)
+	}
+	return err
+}
+
+// runSession takes a session from creation to its decision. That of an identity verification enrols its face.
+func (d *decider) runSession(ctx context.Context, kind, person string, u *keys.Subject, wrapped []byte) (err error) {
 	t := d.tellers.Get().(*events.Generator)
 	defer d.tellers.Put(t)
 	now := time.Now()
-	one, person := id.New(id.Session, now, rand.Reader), id.New(id.Subject, now, rand.Reader)
-	u, wrapped, err := d.key.NewSubject(person)
-	if err != nil {
-		return err
-	}
+	one, discard := id.New(id.Session, now, rand.Reader), kind == state.KindReauthentication
 	caller := d.caller
 	caller.Request, caller.Route = d.acts.NewID(id.Request), "POST /v1/verifications"
 	about := func(c access.Caller, a audit.Action, facts map[string]string) *command.Event {
@@ -212,15 +227,15 @@ func (d *decider) runSession(ctx context.Context) error {
 	}
 	ttl := 30 * time.Minute
 	do(caller, command.Type_CREATE_SESSION, &command.CreateSession{
-		Session: &command.Session{Id: one, Tenant: caller.Tenant, Kind: "identity", CreatedBy: caller.Client,
+		Session: &command.Session{Id: one, Tenant: caller.Tenant, Kind: kind, CreatedBy: caller.Client,
 			CreatedNs: now.UnixNano(), ExpiresNs: now.Add(ttl).UnixNano(), TtlNs: int64(ttl),
 			Consent: &command.Consent{TextVersion: "2026-03", GivenAtNs: now.UnixNano(), Channel: "branch"}},
 		Subject: &command.Subject{Id: person, Tenant: caller.Tenant, Key: wrapped, CreatedNs: now.UnixNano()},
 	}, about(caller, audit.SessionCreate, nil),
 		about(caller, audit.ConsentRecord, map[string]string{"channel": "branch", "given_at": now.UTC().Format(time.RFC3339), "text_version": "2026-03"}))
-	for _, slot := range state.RequiredSlots(state.KindIdentity) {
+	for _, slot := range state.RequiredSlots(kind) {
 		name := t.Bytes(32)
-		if err == nil {
+		if err == nil && !discard {
 			name, err = d.addBlob(name)
 		}
 		e := t.Evidence(caller, &events.Verified{Session: one, Subject: person}, slot)
@@ -235,6 +250,9 @@ func (d *decider) runSession(ctx context.Context) error {
 	made, err := d.decision(t, u, one)
 	if err != nil {
 		return err
+	}
+	if discard {
+		made.Template, made.DiscardSelfie = nil, true
 	}
 	node := access.Caller{Tenant: caller.Tenant}
 	events := t.Decided(true, func(a audit.Action, facts map[string]string) *command.Event { return about(node, a, facts) })
