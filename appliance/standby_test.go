@@ -457,7 +457,7 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 	// A new recovery secret needs init again.
 	own.Secret = newSecret(t)
 	n.Home.Admin.Do(t, "PUT", "/v1/backup/secret", appliancetest.JSON(map[string]string{"secret": own.Secret})).Want(t, 200)
-	if status := s.awaitProblem(t, "recovery secret was changed"); status.Obstacle == "" {
+	if status := s.awaitProblem(t, "recovery secret was changed"); status.Blocker == "" {
 		t.Errorf("the status offers a promotion: %+v", status)
 	}
 	s.approve(t, backup.OldSiteIsolated, people[:]...)

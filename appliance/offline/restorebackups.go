@@ -60,13 +60,13 @@ func (o *openedBackup) configureBackups(s *rebuiltState, acts *offlineCommands, 
 // findSourceSlot returns which of the former cluster's backups the source is. Another site may mount it under
 // other paths, so of two enabled backups it is the one whose paths end most like the source's, or else the first.
 func findSourceSlot(both state.Backups, source *command.Backup) int {
-	likeness := func(b *command.Backup) int {
+	similarity := func(b *command.Backup) int {
 		if b.GetEnabledNs() == 0 {
 			return -1
 		}
 		return countCommonTail(b.Target, source.Target) + countCommonTail(b.Keys, source.Keys)
 	}
-	if likeness(both[1]) > likeness(both[0]) {
+	if similarity(both[1]) > similarity(both[0]) {
 		return 1
 	}
 	return 0

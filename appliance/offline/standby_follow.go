@@ -77,7 +77,7 @@ func (s *Standby) followBranch(ctx context.Context, final bool) (warning, err er
 	if err != nil {
 		return nil, err
 	}
-	branch, index := s.position()
+	branch, _ := s.position()
 	if newest.branch < branch {
 		return nil, fmt.Errorf("%w: it ends in epoch %d, and the standby is in epoch %d", backup.ErrTruncated, newest.branch, branch)
 	}
@@ -95,7 +95,8 @@ func (s *Standby) followBranch(ctx context.Context, final bool) (warning, err er
 			return nil, err
 		}
 	}
-	if branch, index = s.position(); newest.index <= index {
+	branch, index := s.position()
+	if newest.index <= index {
 		f.aheadFor = 0
 	} else if f.aheadFor++; blocked != nil || final || f.aheadFor > copyAheadRounds {
 		if err := s.rebuild(ctx, newest); err != nil {

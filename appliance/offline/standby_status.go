@@ -40,8 +40,8 @@ type StandbyStatus struct {
 	Approvals       []PendingApproval `json:"approvals"`
 	// NotApproved says why Approvals do not allow a promotion, if they do not.
 	NotApproved string `json:"not_approved,omitempty"`
-	// Obstacle says why a promotion would be refused whoever approves it, also with AcceptLoss.
-	Obstacle string `json:"obstacle,omitempty"`
+	// Blocker says why a promotion would be refused whoever approves it, also with AcceptLoss.
+	Blocker string `json:"blocker,omitempty"`
 }
 
 // standbyProgress is what the rounds have found out. Its times are by the standby's clock.
@@ -163,9 +163,9 @@ func (s *Standby) Status() (*StandbyStatus, error) {
 		out.Problem = describeLostPictures(out.PicturesLost) + ": the standby has asked the cluster for a repair"
 	}
 	if err := s.checkSecret(); err != nil {
-		out.Obstacle = err.Error()
+		out.Blocker = err.Error()
 	} else if p.untrusted {
-		out.Obstacle = "the standby's state did not pass its check, and has not been rebuilt yet"
+		out.Blocker = "the standby's state did not pass its check, and has not been rebuilt yet"
 	}
 	if _, err := s.approvedPair(); err != nil {
 		out.NotApproved = err.Error()

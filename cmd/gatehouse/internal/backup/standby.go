@@ -200,8 +200,8 @@ func describeStandby(s *offline.StandbyStatus) string {
 func describePromotable(s *offline.StandbyStatus) string {
 	const possible = "two platform administrators can promote it"
 	switch {
-	case s.Obstacle != "":
-		return "IMPOSSIBLE: " + s.Obstacle
+	case s.Blocker != "":
+		return "IMPOSSIBLE: " + s.Blocker
 	case !s.Approvers:
 		return "IMPOSSIBLE: " + noApprovers
 	case s.PicturesLost > 0 || s.NeedsCopy:

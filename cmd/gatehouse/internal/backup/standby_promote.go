@@ -67,8 +67,8 @@ Example:
 // describeNextStep says what has to follow an approval.
 func describeNextStep(s *offline.StandbyStatus, dir string) string {
 	switch {
-	case s.Obstacle != "":
-		return "The standby cannot be promoted yet: " + s.Obstacle + ".\n"
+	case s.Blocker != "":
+		return "The standby cannot be promoted yet: " + s.Blocker + ".\n"
 	case len(s.Approvals) < 2:
 		return "A second platform administrator must approve too.\n"
 	case s.NotApproved != "":

@@ -15,7 +15,7 @@ func TestStandbyOffersOnlyAPossiblePromotion(t *testing.T) {
 		promotable, next string
 	}{
 		{offline.StandbyStatus{StandbyReport: ready, Approvals: two}, "can promote it", "Next: "},
-		{offline.StandbyStatus{StandbyReport: ready, Approvals: two, Obstacle: "new secret"}, "IMPOSSIBLE: new secret", "cannot be promoted yet"},
+		{offline.StandbyStatus{StandbyReport: ready, Approvals: two, Blocker: "new secret"}, "IMPOSSIBLE: new secret", "cannot be promoted yet"},
 		{offline.StandbyStatus{StandbyReport: ready, Approvals: two, NotApproved: "not approved: related"}, "can promote it", "still not approved"},
 		{offline.StandbyStatus{StandbyReport: backup.StandbyReport{Approvers: true, PicturesLost: 1}}, "only with --accept-loss", "A second"},
 	} {
