@@ -251,7 +251,8 @@ field:
 	go run ./cmd/release sign build/field/key build/field/next/gatehouse-99.0.0.bundle
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
 
-# 'make chaos' takes an hour and a half on two cores. Each part is also a target of its own.
+# 'make chaos' takes an hour and a half on two cores, and an estimated hour more for chaos-standby.
+# Each part is also a target of its own.
 .PHONY: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults chaos-standby
 chaos: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults chaos-standby
 
