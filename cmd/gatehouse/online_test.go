@@ -169,7 +169,7 @@ func TestOnlineWrongUsage(t *testing.T) {
 		{"audit consistency", "CHECKPOINT"},
 		{"seal x", "no arguments"},
 		{"seal status x", "no arguments"},
-		{"seal add", "file, passphrase or shamir"},
+		{"seal add", "file, passphrase, shamir or hsm"},
 		{"seal add tpm2", "tpm2"},
 		{"seal add file", "--path PATH"},
 		{"seal add file --path p --shares 3", "nothing else"},
