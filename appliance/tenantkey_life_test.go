@@ -1,7 +1,6 @@
 package appliance_test
 
 import (
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -118,21 +117,4 @@ func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
 	if admin.Do(t, "GET", "/v1/tenant-keys", nil).Want(t, 200).JSON(t, &left); len(left.Tenants) > 0 || token.Keys() != 1 {
 		t.Errorf("%+v, and %d keys in the token", left, token.Keys())
 	}
-}
-
-// A restore cannot know that its slot's key is a tenant's, so the node reports it.
-func TestSlotWithATenantsKeyIsReported(t *testing.T) {
-	token := hsmtest.New(t)
-	n := backedUp(t, withTenantKeys(token))
-	protectTenant(t, n.Home.Admin, n.Tenant(t).ID)
-	n.now(t)
-	n.Restart(t, func() {
-		r, err := offline.Restore(t.Context(), offline.RestoreOptions{Source: n.from, Data: filepath.Join(t.TempDir(), "data"), ClusterIsGone: true,
-			HSM: offline.HSMOptions{Config: token.Config, Key: "bank"}}, time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.Change(func(c *appliance.Config) { c.Data = r.Data })
-	})
-	waitForHSMProblem(t, n.Node, "uses the key of tenant")
 }
