@@ -127,8 +127,8 @@ func (g *generator) canTransfer() (ok bool) {
 	return ok
 }
 
-// transfer exports ten_a, imports it into a new cluster, and goes on there. The first attempt may be abandoned, expire,
-// or be undone by a restore, and the cluster's own work goes on between the commands.
+// transfer exports ten_a, imports it into a new cluster, and goes on there. The first attempt is abandoned. The second may
+// expire or be undone by a restore, and the cluster's own work goes on between the commands.
 func (g *generator) transfer() {
 	x, before := g.export(), g.rowsOfA()
 	cluster, now, sessions := g.name("clu"), g.now, g.sessions
@@ -142,19 +142,14 @@ func (g *generator) transfer() {
 	if err != nil {
 		g.violated("the export is refused: %v", err)
 	}
-	g.sendRows(staged)
-	switch g.r.IntN(5) {
-	case 0, 1:
-		g.insist(g.abandonImport())
-		g.advance(0)
-	case 2:
-		g.advance(state.ImportPatience.Nanoseconds())
-	case 3:
-		g.restore()
-		g.restore()
-	}
-	if left := g.rowsOfA(); g.unfinished() == nil && len(left) > 0 {
-		g.violated("an import that ended has left rows in %v", slices.Sorted(maps.Keys(left)))
+	abandon := func() { g.insist(g.abandonImport()); g.advance(0) }
+	expire := func() { g.advance(state.ImportPatience.Nanoseconds()) }
+	for _, interrupt := range []func(){abandon, oneOf(g, expire, func() { g.restore(); g.restore() }, func() {})} {
+		g.sendRows(staged)
+		interrupt()
+		if left := g.rowsOfA(); g.unfinished() == nil && len(left) > 0 {
+			g.violated("an import that ended has left rows in %v", slices.Sorted(maps.Keys(left)))
+		}
 	}
 	g.sendRows(staged)
 	g.insist(g.command(command.Type_FINISH_IMPORT, "", staged.Finish(g.unfinished(), []byte("wrapped"))))
