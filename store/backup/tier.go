@@ -75,7 +75,7 @@ func (t *Tier) ReadClaim(ctx context.Context) (TierClaim, error) {
 	return ParseTierClaim(b)
 }
 
-// CreateClaim claims a tier that has no claim. It returns fs.ErrExist if somebody else was faster.
+// CreateClaim claims a tier that has no claim. It returns fs.ErrExist if another cluster claimed it first.
 func (t *Tier) CreateClaim(ctx context.Context, c TierClaim) error {
 	return t.target.Put(ctx, claimName, bytes.NewReader(c.encode()))
 }
