@@ -172,15 +172,15 @@ fuzz: assets
 # Evaluates whole verifications, then their stages. EARLIER names the program of an earlier
 # release to compare CPU time with.
 eval: gatehouse
-	go run ./cmd/eval decisions --doc docs/decisions.md $(EARLIER:%=--release %)
-	go run ./cmd/eval chips --doc docs/chip.md
-	go run ./cmd/eval challenge --seed 2 --doc docs/challenge.md
-	go run ./cmd/eval accuracy --doc docs/accuracy.md
-	go run ./cmd/eval barcodes --doc docs/barcodes.md
+	go run ./cmd/eval decisions --doc docs/evaluate/decisions.md $(EARLIER:%=--release %)
+	go run ./cmd/eval chips --doc docs/evaluate/chip.md
+	go run ./cmd/eval challenge --seed 2 --doc docs/evaluate/challenge.md
+	go run ./cmd/eval accuracy --doc docs/evaluate/accuracy.md
+	go run ./cmd/eval barcodes --doc docs/evaluate/barcodes.md
 
 # Reads 3,000 partly hidden MRZs: no misread may be trusted. Takes half an hour.
 eval-zones: gatehouse
-	go run ./cmd/eval zones --doc docs/accuracy.md
+	go run ./cmd/eval zones --doc docs/evaluate/accuracy.md
 
 # Runs a verification with generated clients in other languages, and sends the API valid and
 # invalid requests derived from its description. The tools are downloaded into build.
@@ -189,7 +189,7 @@ eval-clients: gatehouse
 
 # Screens spelling variants of synthetic names against sanctions lists. Takes twenty minutes.
 eval-screening: gatehouse
-	go run ./cmd/eval screening --doc docs/accuracy.md
+	go run ./cmd/eval screening --doc docs/evaluate/accuracy.md
 
 bench: gatehouse
 	go run ./cmd/eval speed
@@ -286,11 +286,11 @@ chaos-releases: assets
 chaos-faults: gatehouse
 	go run ./cmd/chaos --kills 200
 	go run ./cmd/chaos upgrade
-	go run ./cmd/chaos three --doc docs/reliability.md
+	go run ./cmd/chaos three --doc docs/evaluate/reliability.md
 
 # Cuts a site with 100,000 sessions off, promotes its standby, and measures RPO and RTO (needs root).
 chaos-standby: gatehouse
-	go run ./cmd/chaos standby --doc docs/reliability.md
+	go run ./cmd/chaos standby --doc docs/evaluate/reliability.md
 
 clean:
 	rm -rf build gatehouse

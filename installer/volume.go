@@ -204,7 +204,8 @@ func checkPort(address string, running bool) Check {
 			return warnCheck(name, err.Error(), "")
 		}
 		if n, err := strconv.Atoi(strings.TrimPrefix(name, "port ")); err == nil && n > 0 && n < 1024 {
-			return warnCheck(name, "free, but for root only", "allow the service to use it: see 'A port below 1024' in docs/install.md, or choose another")
+			return warnCheck(name, "free, but for root only",
+				"allow the service to use it: see 'A port below 1024' in docs/operations/install.md, or choose another")
 		}
 		return passCheck(name, "free")
 	case errors.Is(err, unix.EADDRINUSE) && running:

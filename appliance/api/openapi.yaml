@@ -1677,7 +1677,7 @@ paths:
       tags: [reports]
       summary: Figures of the tenant's verifications, by time and branch
       description: |
-        The figures hold no personal data, and erasure does not change them. `docs/reports.md` defines each.
+        The figures hold no personal data, and erasure does not change them. `docs/compliance/reports.md` defines each.
         Operators and monitors get no fraud signals. Only those who may read the tariff get the cost.
       parameters:
         - {name: from, in: query, description: "First day, as YYYY-MM-DD. Default: 29 days before the last", schema: {type: string}}
@@ -7431,7 +7431,7 @@ components:
         created_at: {type: string, format: date-time}
     AuditKeyState: {type: string, enum: [active, overlap]}
     ReportFileFormat: {type: string, enum: [json, pdf, html]}
-    ReportPart: {type: object, additionalProperties: true, description: "A part of a report (docs/kyc-report.md)"}
+    ReportPart: {type: object, additionalProperties: true, description: "A part of a report (docs/compliance/kyc-report.md)"}
     KycReport:
       type: object
       required: [format, created_at, created_by, tenant, organisation, gatehouse_version, customer, sessions, screening, holds, audit_log]

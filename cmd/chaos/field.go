@@ -260,7 +260,7 @@ func (t *trial) upgrade(ctx context.Context, f *figures, bundle []byte) error {
 	f.info("field_verifications", float64(len(w.decided)), "verifications")
 	f.goal("field_lost", float64(lost), "sessions", "<=", 0)
 	// A rolling upgrade may interrupt writes for ten seconds, and a server's rollback may take five minutes
-	// (docs/reliability.md).
+	// (docs/evaluate/reliability.md).
 	f.goal("field_writes_away", seconds(longest), "s", "<=", 10)
 	f.goal("field_way_back", seconds(slowest), "s", "<=", (5 * time.Minute).Seconds())
 	return nil

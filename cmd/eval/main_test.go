@@ -179,7 +179,7 @@ func TestNoData(t *testing.T) {
 		args []string
 		want []string
 	}{
-		{[]string{"accuracy", "--data", "absent", "--doc", "docs/accuracy.md"}, []string{"There is no evaluation data at absent",
+		{[]string{"accuracy", "--data", "absent", "--doc", "docs/evaluate/accuracy.md"}, []string{"There is no evaluation data at absent",
 			"figure lfw_accuracy - % goal >= 99.4 skipped:no-data", "figure mrz_trusted_wrong - of_208_readings goal <= 1 skipped:no-data"}},
 		{[]string{"accuracy", "--data", "absent", "--only", "mrz"}, []string{"figure mrz_lines_exact - ratio goal >= 0.85 skipped:no-data"}},
 		{[]string{"chips", "--data", "absent"}, []string{"figure bad_chips_assured - % goal <= 0 skipped:no-data"}},

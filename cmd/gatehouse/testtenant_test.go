@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// This follows docs/integrate.md: a test tenant, its specimens, and every outcome. Delayed outcomes are
+// This follows docs/integrate/guide.md: a test tenant, its specimens, and every outcome. Delayed outcomes are
 // covered by the API's tests, which have a fake clock.
 func TestEveryOutcomeOfATestTenant(t *testing.T) {
 	s := serve(t)

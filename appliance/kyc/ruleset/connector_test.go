@@ -40,7 +40,7 @@ func TestConnectorsInRules(t *testing.T) {
 
 // The manual's rules pass their own cases, and an answer without a score is explained.
 func TestConnectorManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/screening/connectors.md")
+	page, err := os.ReadFile("../../../docs/compliance/screening/connectors.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
 // Package statistics answers questions about a tenant's verifications from the counters in the replicated
-// state: how many there were, how they ended and why, and what they used. docs/reports.md defines each figure.
+// state: how many there were, how they ended and why, and what they used. docs/compliance/reports.md defines each figure.
 package statistics
 
 import (

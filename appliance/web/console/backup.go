@@ -94,7 +94,7 @@ func backupView(s archiver.Status, second bool, now time.Time) ui.Backup {
 	return b
 }
 
-// backupAdvice says what to do about the error of a failing backup, as docs/backup.md does. The status has only the
+// backupAdvice says what to do about the error of a failing backup, as docs/operations/backup.md does. The status has only the
 // error's text.
 func backupAdvice(failure string) string {
 	for _, known := range [][2]string{
