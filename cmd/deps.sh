@@ -17,6 +17,8 @@ command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 # the tests' ow
 [ "${1:-}" != test ] || command -v firefox-esr >/dev/null || need firefox-esr # the capture page's tests
 [ "${1:-}" != test ] || command -v pdftotext >/dev/null || need poppler-utils # reads the PDF reports back
 [ "${1:-}" != test ] || command -v softhsm2-util >/dev/null || need softhsm2 # a PKCS#11 token
+[ "${1:-}" != test ] || command -v curl >/dev/null || need curl # the manual's commands
+[ "${1:-}" != test ] || command -v jq >/dev/null || need jq
 if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
 	command -v systemd-nspawn >/dev/null || need systemd-container

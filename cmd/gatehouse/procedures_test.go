@@ -1,0 +1,68 @@
+package main_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"gatehouse/store/testwait"
+)
+
+// TestQuickStart also follows the page on chips, which continues the quick start.
+func TestQuickStart(t *testing.T) {
+	t.Parallel()
+	term := newTerminal(t)
+	term.addPhotographs()
+	term.follow("evaluate/quick-start.md", nil)
+	term.follow("integrate/chip.md", nil)
+}
+
+func TestIntegrationGuide(t *testing.T) {
+	t.Parallel()
+	var events atomic.Int32
+	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { events.Add(1) }))
+	defer receiver.Close()
+	term := newTerminal(t)
+	term.values["http://127.0.0.1:9000"] = receiver.URL
+	term.follow("integrate/guide.md", nil)
+	testwait.For(t, "the two events of step 7", func() bool { return events.Load() >= 2 })
+}
+
+// TestRestoreProcedure follows the page from a rehearsal, through the loss of the server, to undoing a change.
+func TestRestoreProcedure(t *testing.T) {
+	t.Parallel()
+	mnt, err := os.MkdirTemp("/dev/shm", "gatehouse-test-") // the installer refuses a backup in /tmp
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(mnt) })
+	term := newTerminal(t)
+	term.values["/mnt/"], term.values["/srv/"] = mnt+"/", term.dir+"/"
+	term.run("mkdir -m 777 /mnt/backup /mnt/keys; chmod 755 /mnt/")
+	term.start("gatehouse run --data ./data --listen 127.0.0.1:8443")
+	term.typed = term.run("gatehouse backup secret")
+	term.run(`export GATEHOUSE_PROFILE=admin.json
+		gatehouse setup --server https://127.0.0.1:8443 --ca ./data/tls/cert.pem --code SETUP-CODE --organisation Bank
+		gatehouse client create --name 'before the loss' --role operator
+		gatehouse backup enable --to /mnt/backup --keys-to /mnt/keys
+		gatehouse backup now`)
+
+	term.follow("operations/restore.md", map[string]func(){
+		"sudo gatehouse install --restore": term.killNodes,
+		"gatehouse backup now --server $SERVER --ca $CA\ngatehouse backup info": func() {
+			term.values["TIME"] = time.Now().UTC().Format(time.RFC3339Nano)
+			term.run("gatehouse client create --ca $CA --name 'a mistake' --role operator")
+		},
+		"gatehouse restore --from /mnt/backup --keys-from /mnt/keys --data /srv/earlier": term.killNodes,
+	})
+
+	term.start("gatehouse run --data /srv/earlier --listen 127.0.0.1:8443")
+	clients := term.run("gatehouse client list --ca /srv/earlier/tls/cert.pem")
+	if !strings.Contains(clients, "before the loss") || strings.Contains(clients, "a mistake") {
+		t.Errorf("the clients after going back:\n%s", clients)
+	}
+}
