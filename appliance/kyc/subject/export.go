@@ -53,7 +53,7 @@ type consent struct {
 	Channel     string    `json:"channel"`
 }
 
-// Export returns a function that writes all data held on a person as a ZIP archive of person.json and the
+// Export returns a function that writes the sessions and results of a person as a ZIP archive of person.json and the
 // evidence. It records the export in the audit log first.
 func (s *Service) Export(ctx context.Context, c access.Caller, subject string) (write func(io.Writer) error, err error) {
 	if id.Check(id.Subject, subject) != nil {

@@ -105,7 +105,8 @@ reference. A person who was verified again without your reference may be stored 
 several subjects. All subjects that were recognised as the same person are erased too.
 This cannot be undone, so --yes is required. Prints what was removed and what is still
 pending. 'subject certificate' shows when the erasure is complete. The audit log keeps
-the events, without personal data, and can still be verified. A person on legal hold
+the events under the subject's id, with outcomes and scores but no names, and can still
+be verified. A face on the blocklist stays until you remove it. A person on legal hold
 cannot be erased ('gatehouse hold list').
 
 Example:
