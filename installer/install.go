@@ -49,7 +49,8 @@ var (
 	ErrWrongOwner = errors.New("belongs to another user, so that the node cannot create files there")
 	ErrRunning    = errors.New("a node is running that the service does not manage: stop it first")
 	ErrHome       = errors.New(
-		"is in a home directory, which the service cannot see: move it elsewhere, see 'A node that you started by hand' in docs/operations/install.md")
+		"is in a home directory, which the service cannot see: move it elsewhere, " +
+			"see 'A node that you started by hand' in docs/operations/special-installs.md")
 )
 
 // RunFunc runs a system command and waits for it to exit.
@@ -146,7 +147,7 @@ const Start = "start the service"
 // be repeated.
 func (i *Installation) Steps() ([]Step, error) {
 	if st, err := os.Lstat(i.path(customUnit)); err == nil && st.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s %w: see 'A node that you started by hand' in docs/operations/install.md", i.path(customUnit), ErrOwnUnit)
+		return nil, fmt.Errorf("%s %w: see 'A node that you started by hand' in docs/operations/special-installs.md", i.path(customUnit), ErrOwnUnit)
 	}
 	node, err := i.ReadNode(i.Data)
 	if err != nil {
