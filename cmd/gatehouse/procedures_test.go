@@ -32,7 +32,7 @@ func TestIntegrationGuide(t *testing.T) {
 	testwait.For(t, "the two events of step 7", func() bool { return events.Load() >= 2 })
 }
 
-// TestRestoreProcedure follows the page from a rehearsal, through the loss of the server, to undoing a change.
+// TestRestoreProcedure follows the page from a trial, through the loss of the server, to undoing a change.
 func TestRestoreProcedure(t *testing.T) {
 	t.Parallel()
 	mnt, err := os.MkdirTemp("/dev/shm", "gatehouse-test-") // the installer refuses a backup in /tmp
