@@ -1,0 +1,192 @@
+// Package manualserver serves the manual's site. It stands in front of the gate and uses no state, key or other node,
+// because the runbook is needed most when those are unavailable. It must never serve anything but the built files.
+package manualserver
+
+import (
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"path"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"gatehouse/appliance/base/manual"
+)
+
+const (
+	// readTimeout is the gate's limit for an anonymous request. writeTimeout lets the largest file cross a slow link.
+	readTimeout  = 10 * time.Second
+	writeTimeout = 2 * time.Minute
+)
+
+// Server serves the site's files. It is safe for concurrent use.
+type Server struct {
+	// files compress themselves on first use, so that anonymous requests cost that work and its memory only once.
+	files map[string]func() (*file, error)
+}
+
+// file is a file of the site, ready to be sent.
+type file struct {
+	gzipped []byte
+	size    int64
+	hash    string
+}
+
+// New returns a server for the site in the built manual. If built is nil or has no site, every page is missing.
+func New(built fs.FS) (*Server, error) {
+	s := &Server{files: map[string]func() (*file, error){}}
+	if built == nil {
+		return s, nil
+	}
+	err := fs.WalkDir(built, manual.SiteDir, func(name string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() {
+			s.files[strings.TrimPrefix(name, manual.SiteDir+"/")] = sync.OnceValues(func() (*file, error) { return compress(built, name) })
+		}
+		return err
+	})
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("cannot read the manual: %w", err)
+	}
+	return s, nil
+}
+
+func compress(built fs.FS, name string) (*file, error) {
+	in, err := built.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	var b bytes.Buffer
+	zw, hash := gzip.NewWriter(&b), sha256.New()
+	size, err := io.Copy(io.MultiWriter(zw, hash), in)
+	if err := errors.Join(err, zw.Close()); err != nil {
+		return nil, err
+	}
+	return &file{gzipped: bytes.Clone(b.Bytes()), size: size, hash: fmt.Sprintf("%x", hash.Sum(nil)[:16])}, nil
+}
+
+// Beside returns a handler that serves the manual's paths, and passes all others to next.
+func (s *Server) Beside(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path+"/", manual.Path) {
+			s.serve(w, r)
+		} else {
+			next.ServeHTTP(w, r)
+		}
+	})
+}
+
+func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
+	control, now := http.NewResponseController(w), time.Now()
+	if errors.Join(control.SetReadDeadline(now.Add(readTimeout)), control.SetWriteDeadline(now.Add(writeTimeout))) != nil {
+		return // the connection is closed
+	}
+	name, inside := strings.CutPrefix(r.URL.Path, manual.Path)
+	if name == "" || strings.HasSuffix(name, "/") {
+		name += "index.html"
+	}
+	setSecurityHeaders(w.Header(), name)
+	switch load := s.files[name]; {
+	case r.Method != http.MethodGet && r.Method != http.MethodHead:
+		w.Header().Set("Allow", "GET, HEAD")
+		http.Error(w, "The manual can only be read.", http.StatusMethodNotAllowed)
+	case !inside: // relative links need the slash
+		http.Redirect(w, r, manual.Path, http.StatusMovedPermanently)
+	case len(s.files) == 0:
+		http.Error(w, "This program was built without its manual. Build it with 'make'.", http.StatusNotFound)
+	case load == nil:
+		http.Error(w, "The manual has no such page. Its index is at "+manual.Path+".", http.StatusNotFound)
+	default:
+		f, err := load()
+		if err != nil {
+			http.Error(w, "The manual in this program is damaged. Install the release again.", http.StatusInternalServerError)
+			return
+		}
+		w.Header().Set("Content-Type", contentType(name))
+		f.send(w, r)
+	}
+}
+
+// send writes the response. A write fails only if the client has gone, so errors are dropped.
+func (f *file) send(w http.ResponseWriter, r *http.Request) {
+	h, gzipped := w.Header(), acceptsGzip(r)
+	tag, size := `"`+f.hash+`"`, f.size
+	if gzipped { // each encoding has a tag of its own (RFC 9110, 8.8.3.3)
+		tag, size = `"`+f.hash+`-gzip"`, int64(len(f.gzipped))
+	}
+	h.Set("ETag", tag)
+	h.Set("Vary", "Accept-Encoding")
+	h.Set("Cache-Control", "no-cache") // the next release has other pages under the same names
+	if known := strings.Join(r.Header.Values("If-None-Match"), ","); known == "*" || strings.Contains(known, tag) {
+		w.WriteHeader(http.StatusNotModified)
+		return
+	}
+	h.Set("Content-Length", strconv.FormatInt(size, 10))
+	if gzipped {
+		h.Set("Content-Encoding", "gzip")
+	}
+	switch {
+	case r.Method == http.MethodHead:
+	case gzipped:
+		_, _ = w.Write(f.gzipped)
+	default:
+		if plain, err := gzip.NewReader(bytes.NewReader(f.gzipped)); err == nil {
+			_, _ = io.Copy(w, plain)
+		}
+	}
+}
+
+// acceptsGzip reports whether the request lists gzip with a weight above zero (RFC 9110, 12.5.3).
+func acceptsGzip(r *http.Request) bool {
+	for coding := range strings.SplitSeq(strings.ToLower(strings.Join(r.Header.Values("Accept-Encoding"), ",")), ",") {
+		if name, weight, _ := strings.Cut(coding, ";"); strings.TrimSpace(name) == "gzip" {
+			q, err := strconv.ParseFloat(strings.TrimPrefix(strings.TrimSpace(weight), "q="), 64)
+			return err != nil || q > 0
+		}
+	}
+	return false
+}
+
+// contentType does not ask package mime, whose answers depend on the host.
+func contentType(name string) string {
+	switch path.Ext(name) {
+	case ".html":
+		return "text/html; charset=utf-8"
+	case ".css":
+		return "text/css; charset=utf-8"
+	case ".js":
+		return "text/javascript; charset=utf-8"
+	case ".svg":
+		return "image/svg+xml"
+	case ".webp":
+		return "image/webp"
+	case ".png":
+		return "image/png"
+	}
+	return "text/plain; charset=utf-8"
+}
+
+// setSecurityHeaders sets the console's headers, with a policy that lets no page open a connection: the manual shares
+// its origin with the console.
+func setSecurityHeaders(h http.Header, name string) {
+	allowed := "script-src 'self'; style-src 'self'; img-src 'self'; form-action 'self'; require-trusted-types-for 'script'; trusted-types 'none'"
+	switch {
+	case name == manual.VerifierFile: // one file, so everything is inline; it shows bundles from other people
+		allowed = "script-src 'unsafe-inline' 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'; img-src data:; form-action 'none'"
+	case path.Ext(name) == ".svg":
+		allowed = "style-src 'unsafe-inline'; form-action 'none'"
+	}
+	h.Set("Content-Security-Policy", "default-src 'none'; "+allowed+"; base-uri 'none'; frame-ancestors 'none'")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("Strict-Transport-Security", "max-age=31536000")
+	h.Set("Referrer-Policy", "no-referrer")
+	h.Set("Cross-Origin-Opener-Policy", "same-origin")
+	h.Set("Cross-Origin-Resource-Policy", "same-origin")
+}
