@@ -42,10 +42,12 @@ NFPM        := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 
 .PHONY: run cluster test quick deps assets generate lint fuzz eval eval-zones eval-clients eval-screening bench bench-console bench-gallery bench-audit bench-cluster bench-scale chaos field clean
 
+MANUAL      := cmd/gatehouse/internal/manual/archive/built/manual.zip
+
 run: gatehouse
 	@sh cmd/run.sh
 
-gatehouse: $(SOURCES) assets.lock $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.* ui/capture/*.css ui/capture/*.js ui/capture/page/* ui/capture/language/*) build/assets/sums.json | deps assets
+gatehouse: $(SOURCES) assets.lock $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.* ui/capture/*.css ui/capture/*.js ui/capture/page/* ui/capture/language/*) build/assets/sums.json $(MANUAL) | deps assets
 	go build -trimpath -ldflags='-s -w' -o $@ ./cmd/gatehouse
 	@./$@ version
 
@@ -61,6 +63,15 @@ install: gatehouse
 build/assets/sums.json: assets
 	@:
 
+# Renders the manual into the archive that the program embeds. A broken link does not stop
+# the build; 'make test' fails on it.
+.PHONY: manual
+manual:
+	@go run ./cmd/generate/manual -lax $(VERSION:%=-version %)
+
+$(MANUAL): manual
+	@:
+
 # 'make release' writes to RELEASE: the program (for glibc 2.28 or later), a .deb, an .rpm,
 # the list of components and licences, and a bundle of them all. KEYS is the file of release
 # keys that the program trusts. Without it, the program accepts no upgrade.
@@ -73,7 +84,7 @@ OLDER_GLIBC  = CC="$(CURDIR)/build/tools/ziglang/ziglang/zig cc -target x86_64-l
 BUILD        = go build -trimpath -buildvcs=false -ldflags="-s -w -buildid= -X main.releaseKeys=$$keys $(VERSION:%=-X main.version=%)" -o
 
 .PHONY: release reproduce
-release: assets
+release: assets manual
 	@go run ./cmd/assets --tools build/tools
 	@rm -rf $(RELEASE) && mkdir -p $(RELEASE)
 	keys="$$([ -z '$(KEYS)' ] || paste -sd, '$(KEYS)')"; $(OLDER_GLIBC) $(BUILD) $(RELEASE)/gatehouse ./cmd/gatehouse
@@ -81,18 +92,21 @@ release: assets
 	@$(RELEASE)/gatehouse licences >$(RELEASE)/licences
 	@sh installer/package/share.sh $(RELEASE)/gatehouse $(RELEASE)/share
 	@# A bundle holds no directories, so the manual goes into it as one archive.
-	@tar -c -C $(RELEASE)/share/doc/gatehouse --sort=name --owner=0 --group=0 --numeric-owner --mtime=@$$(git log -1 --format=%ct) README.md docs | gzip -9n >$(RELEASE)/manual.tar.gz
+	@tar -c -C $(RELEASE)/share/doc/gatehouse --sort=name --owner=0 --group=0 --numeric-owner --mtime=@$$(git log -1 --format=%ct) \
+		$$(LC_ALL=C ls $(RELEASE)/share/doc/gatehouse) | gzip -9n >$(RELEASE)/manual.tar.gz
+	@{ echo "A path that starts with docs/ names a page in manual.tar.gz; './gatehouse manual PATH' prints it."; echo; $(RELEASE)/gatehouse manual release-notes; } >$(RELEASE)/release-notes.md
 	@says() { $(RELEASE)/gatehouse version | sed -n "s/^$$1 \([^ ]*\) .*/\1/p"; }; \
 	export RELEASE=$(RELEASE) VERSION=$$(says gatehouse) GLIBC=$$(says 'needs glibc') SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct); \
 	for kind in deb rpm; do go run $(NFPM) package --config installer/package/nfpm.yaml --packager $$kind --target $(RELEASE); done
 	PACKAGES=$(abspath $(RELEASE)) go test -count 1 -run TestPackage ./installer
-	go run ./cmd/release bundle $(RELEASE)/gatehouse $(RELEASE)/*.deb $(RELEASE)/*.rpm $(RELEASE)/licences $(RELEASE)/manual.tar.gz LICENSE NOTICE docs/release-notes.md appliance/ops/health/monitoring/*.yml appliance/ops/health/monitoring/*.json
+	go run ./cmd/release bundle $(RELEASE)/gatehouse $(RELEASE)/*.deb $(RELEASE)/*.rpm $(RELEASE)/licences $(RELEASE)/manual.tar.gz LICENSE NOTICE $(RELEASE)/release-notes.md appliance/ops/health/monitoring/*.yml appliance/ops/health/monitoring/*.json
 	@if grep -q '^pack starter,' <<<"$$($(RELEASE)/gatehouse models list)"; then \
 		echo "WARNING: this release has the model pack 'starter', whose liveness model refuses many live faces; build it with MODELS=DIR" >&2; fi
 
 # Checks that a build in another directory, with an empty cache, is byte-identical.
 reproduce: release
 	@rm -rf build/again && mkdir -p build/again/source/build && git ls-files | tar -c -T - | tar -x -C build/again/source && cp -al build/assets build/again/source/build/
+	GOCACHE=$(CURDIR)/build/again/cache $(MAKE) -s -C build/again/source manual
 	keys="$$([ -z '$(KEYS)' ] || paste -sd, '$(KEYS)')"; cd build/again/source && GOCACHE=$(CURDIR)/build/again/cache $(OLDER_GLIBC) $(BUILD) ../gatehouse ./cmd/gatehouse
 	cmp $(RELEASE)/gatehouse build/again/gatehouse && rm -rf build/again
 
@@ -140,12 +154,14 @@ generate:
 	go run ./cmd/generate/routes
 	go run ./cmd/generate/page
 	go run $(ESBUILD) ui/script/console.ts --bundle --minify --format=esm --target=es2022 --log-level=warning --outfile=ui/console.js
+	go run $(ESBUILD) cmd/generate/manual/site/search.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=cmd/generate/manual/site/search.js
 	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
 	go run $(ESBUILD) appliance/web/capture/journey/camera.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=appliance/web/capture/journey/camera.js
 
 GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js
 GENERATED += appliance/web/capture/journey/camera.js
+GENERATED += cmd/generate/manual/site/search.js
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
@@ -293,4 +309,4 @@ chaos-standby: gatehouse
 	go run ./cmd/chaos standby --doc docs/evaluate/reliability.md
 
 clean:
-	rm -rf build gatehouse
+	rm -rf build gatehouse $(MANUAL)

@@ -8,19 +8,21 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/appliance/base/manual"
+	"gatehouse/cmd/generate/manual/site"
 )
 
 var (
-	codeBlock      = regexp.MustCompile("(?ms)^ *```.*?^ *```")
-	codeSpan       = regexp.MustCompile("`[^`\n]*`")
-	markdownLink   = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	markdownTitle  = regexp.MustCompile(`(?m)^#+ (.+)$`)
-	explicitAnchor = regexp.MustCompile(`<a id="([^"]+)">`)
-	notInAnchor    = regexp.MustCompile(`[^\pL\pN _-]`)
-	docsPath       = regexp.MustCompile(`docs/[a-z/-]+\.md(#[a-z0-9-]+)?`)
+	codeBlock    = regexp.MustCompile("(?ms)^ *```.*?^ *```")
+	codeSpan     = regexp.MustCompile("`[^`\n]*`")
+	markdownLink = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	docsPath     = regexp.MustCompile(`docs/[a-z0-9/-]+\.md(#[\w-]+)?`)
+	manualURL    = regexp.MustCompile(`/manual/([a-z0-9/-]+)\.html(#[\w-]+)?`)
 )
 
-// TestLinks checks every relative link in a Markdown file, and every page of the manual that code, alerts or the API name.
+// TestLinks checks every relative link in a Markdown file, and every page of the manual that code, the console, alerts
+// or the API name.
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {
@@ -40,9 +42,18 @@ func TestLinks(t *testing.T) {
 					checkLink(t, file, filepath.Join(filepath.Dir(file), link))
 				}
 			}
-		case ".go", ".proto", ".yaml", ".yml":
-			for _, link := range docsPath.FindAllString(readPage(t, file), -1) {
+		case ".go", ".proto", ".yaml", ".yml", ".json", ".html", ".ts":
+			if strings.HasSuffix(file, "_test.go") && strings.Contains(file, "manual") { // these make up their pages
+				return nil
+			}
+			text := readPage(t, file)
+			for _, link := range docsPath.FindAllString(text, -1) {
 				checkLink(t, file, link)
+			}
+			for _, m := range manualURL.FindAllStringSubmatch(text, -1) {
+				if m[1]+".html" != manual.VerifierFile && m[1] != "index" {
+					checkLink(t, file, "docs/"+m[1]+".md"+m[2])
+				}
 			}
 		}
 		return nil
@@ -58,19 +69,7 @@ func checkLink(t *testing.T, from, link string) {
 	target, anchor, _ := strings.Cut(link, "#")
 	if _, err := os.Stat(target); err != nil {
 		t.Errorf("%s: broken link: %v", from, err)
-	} else if anchor != "" && !slices.Contains(pageAnchors(readPage(t, target)), anchor) {
+	} else if anchor != "" && !slices.Contains(site.Anchors([]byte(readPage(t, target))), anchor) {
 		t.Errorf("%s: %s has no anchor #%s", from, target, anchor)
 	}
-}
-
-// pageAnchors returns the explicit anchors of a Markdown page, and those that GitHub derives from its headings.
-func pageAnchors(page string) []string {
-	var anchors []string
-	for _, m := range markdownTitle.FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
-		anchors = append(anchors, strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-"))
-	}
-	for _, m := range explicitAnchor.FindAllStringSubmatch(page, -1) {
-		anchors = append(anchors, m[1])
-	}
-	return anchors
 }

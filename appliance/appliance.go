@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"sync"
@@ -44,6 +45,7 @@ import (
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/appliance/web/gate"
 	"gatehouse/appliance/web/https"
+	"gatehouse/appliance/web/manualserver"
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/cluster/replica"
@@ -67,6 +69,8 @@ type Config struct {
 	Names   []string
 	Version string
 	Capture CaptureConfig
+	// Manual is the built manual, whose site the node serves. It may be nil.
+	Manual fs.FS
 	// Certificate and Key are the bank's TLS files. If empty, the node uses a self-signed certificate.
 	Certificate, Key string
 	// SealFile is the path of the first slot's key file: where to create it or, on later starts, where it was
@@ -307,11 +311,15 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	if err := errors.Join(n.members.CheckMember(), n.openWatchdog(), n.openHSM()); err != nil {
 		return errors.Join(err, <-n.loaded)
 	}
+	pages, err := manualserver.New(n.Manual)
+	if err != nil {
+		return errors.Join(err, <-n.loaded)
+	}
 	n.apiHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
-	n.api.Prepare(n.prepareCaptures(n.apiHandler), n.cert.TLSConfig(true), n.Log)
+	n.api.Prepare(n.prepareCaptures(pages.Beside(n.apiHandler)), n.cert.TLSConfig(true), n.Log)
 	if n.console != nil {
 		n.consoleHandler = gate.NewStartupHandler(n.members.ExclusionProblem, n.members.UnreachablePeers)
-		n.console.Prepare(n.consoleHandler, n.cert.TLSConfig(false), n.Log)
+		n.console.Prepare(pages.Beside(n.consoleHandler), n.cert.TLSConfig(false), n.Log)
 	}
 	if n.raft.IsLeader() { // single-node cluster
 		return n.stopIfFenced(n.finishOpen(ctx))

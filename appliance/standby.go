@@ -12,6 +12,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/https"
+	"gatehouse/appliance/web/manualserver"
 )
 
 // RunStandby follows a backup in the standby's directory c.Data, and serves only probes and metrics on
@@ -42,7 +43,11 @@ func RunStandby(ctx context.Context, c Config, listening func(address string)) (
 		return nil, err
 	}
 	defer server.Close()
-	server.Prepare(newStandbyHandler(s, c.Version), cert.TLSConfig(false), c.Log)
+	pages, err := manualserver.New(c.Manual)
+	if err != nil {
+		return nil, err
+	}
+	server.Prepare(pages.Beside(newStandbyHandler(s, c.Version)), cert.TLSConfig(false), c.Log)
 	go func() {
 		if err := server.Serve(); err != nil {
 			c.Log.Error("the standby no longer serves its probes and metrics", "error", err)

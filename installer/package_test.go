@@ -50,6 +50,8 @@ func TestPackage(t *testing.T) {
 	for _, file := range []string{l.Binary(version), root + "/usr/lib/systemd/system/gatehouse.service", root + "/usr/share/doc/gatehouse/gatehouse.yaml",
 		root + "/usr/share/doc/gatehouse/copyright", root + "/usr/share/doc/gatehouse/licences", root + "/usr/share/doc/gatehouse/NOTICE",
 		root + "/usr/share/doc/gatehouse/README.md", root + "/usr/share/doc/gatehouse/docs/release-notes.md",
+		root + "/usr/share/doc/gatehouse/manual/runbook.html", root + "/usr/share/doc/gatehouse/manual/operations/install.html",
+		root + "/usr/share/doc/gatehouse/manual/manual.css", root + "/usr/share/doc/gatehouse/manual/search-index.js",
 		root + "/usr/share/man/man1/gatehouse.1.gz", root + "/usr/share/man/man1/gatehouse-backup-verify.1.gz",
 		root + "/usr/share/bash-completion/completions/gatehouse", root + "/usr/share/zsh/vendor-completions/_gatehouse",
 		root + "/usr/share/fish/vendor_completions.d/gatehouse.fish"} {

@@ -16,7 +16,7 @@ const (
 type Cluster struct {
 	Verdict Verdict
 	Why     string
-	Advice  []string // what to do, the most urgent first
+	Advice  []Advice // what to do, the most urgent first
 	Alarms  []Alarm
 	From    string // the node that was queried
 	At      time.Time
@@ -25,6 +25,12 @@ type Cluster struct {
 	Whole   bool  // also show per-node figures, for the cluster's operators
 
 	TenantKeys []TenantKey
+}
+
+// Advice is a recommended action.
+type Advice struct {
+	Text    string
+	Runbook string // URL; optional
 }
 
 // TenantKey is the row of a tenant that has a key in the HSM.

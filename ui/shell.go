@@ -15,6 +15,7 @@ type Shell struct {
 	// Search is true if the user may search for customers.
 	Search bool
 	Done   string // confirmation message for the last action
+	Help   string // URL of the manual's section about the page, if there is one
 	// NotScreened says why the customers count as not screened. It is empty if they are screened.
 	NotScreened string
 }
@@ -56,6 +57,7 @@ func (f *Form) SetError(t *Trouble) { f.Trouble = t }
 type Trouble struct {
 	Title, Detail, Next string
 	Field               string // form field at fault, if any
+	Runbook             string // URL of the section that helps, if any
 	Request             string // request ID, as in the node's log
 }
 

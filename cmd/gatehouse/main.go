@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/cmd/gatehouse/internal/app"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/gatehouse/internal/manual/archive"
 )
 
 // Set by the linker: a version, for tests of an upgrade, and the release keys that this
@@ -23,5 +24,5 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
-	os.Exit(app.Run(ctx, cli.Build{Version: version, ReleaseKeys: releaseKeys}, os.Args[1:], os.Stdout, os.Stderr))
+	os.Exit(app.Run(ctx, cli.Build{Version: version, ReleaseKeys: releaseKeys, Manual: archive.Open()}, os.Args[1:], os.Stdout, os.Stderr))
 }

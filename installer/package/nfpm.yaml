@@ -42,9 +42,6 @@ contents:
   - src: LICENSE
     dst: /usr/share/doc/gatehouse/copyright
     file_info: {mode: 0644}
-  - src: NOTICE
-    dst: /usr/share/doc/gatehouse/NOTICE
-    file_info: {mode: 0644}
   - src: ${RELEASE}/share/doc/gatehouse/
     expand: true
     dst: /usr/share/doc/gatehouse

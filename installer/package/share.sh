@@ -15,7 +15,4 @@ mkdir -p "$share/bash-completion/completions" "$share/zsh/site-functions" "$shar
 "$program" man "$share/man/man1" >/dev/null
 gzip -9nf "$share"/man/man1/gatehouse*.1
 
-# The manual keeps its paths, so that its links and the runbook_url of the alerts resolve.
-find -L README.md docs -type f | while read -r page; do
-	install -D -m 644 "$page" "$share/doc/gatehouse/$page"
-done
+"$program" manual --out "$share/doc/gatehouse" >/dev/null

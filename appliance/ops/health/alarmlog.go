@@ -13,6 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
 	"gatehouse/cluster/watch"
@@ -90,7 +91,7 @@ func (l *AlarmLog) Add(a watch.Alarm) {
 	if a.Ended {
 		log.Info("an alarm has ended", "alarm", string(a.Kind))
 	} else {
-		log.Error("alarm: "+a.Kind.Description(), "alarm", string(a.Kind), "measured", a.Detail, "next", a.Kind.Advice())
+		log.Error("alarm: "+a.Kind.Description(), "alarm", string(a.Kind), "measured", a.Detail, "next", manual.Cite(a.Kind.Advice(), a.Kind.Runbook()))
 	}
 	l.alarms.add(a)
 }

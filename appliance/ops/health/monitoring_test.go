@@ -10,10 +10,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"text/template"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v4"
 
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/engine/onnx"
@@ -84,27 +86,26 @@ func checkExpressions(t *testing.T, expressions map[string]string) {
 	}
 }
 
-// runbookAnchors returns the runbook's anchors, as GitHub generates them.
-func runbookAnchors(t *testing.T) []string {
+// expandLink executes an alert's link as Prometheus does, for a query that returns the given nodes. It also returns
+// that query.
+func expandLink(t *testing.T, link string, nodes ...string) (url, query string) {
 	t.Helper()
-	b, err := os.ReadFile("../../../docs/runbook.md")
+	parsed, err := template.New("").Funcs(template.FuncMap{
+		"query": func(q string) []string { query = q; return nodes },
+		"first": func(all []string) string { return all[0] },
+		"label": func(name, node string) string { return map[string]string{"instance": node}[name] },
+	}).Parse(link)
 	if err != nil {
 		t.Fatal(err)
 	}
-	drop := regexp.MustCompile(`[^a-z0-9 _-]`)
-	var all []string
-	for line := range strings.Lines(string(b)) {
-		if title, ok := strings.CutPrefix(line, "## "); ok {
-			all = append(all, "docs/runbook.md#"+strings.ReplaceAll(drop.ReplaceAllString(strings.ToLower(strings.TrimSpace(title)), ""), " ", "-"))
-		}
-		if id, ok := strings.CutPrefix(line, `<a id="`); ok { // an anchor that released alert rules link to
-			id, _, _ = strings.Cut(id, `"`)
-			all = append(all, "docs/runbook.md#"+id)
-		}
+	var b strings.Builder
+	if err := parsed.Execute(&b, nil); err != nil {
+		t.Fatal(err)
 	}
-	return all
+	return b.String(), query
 }
 
+// TestLinks in the root checks that the sections exist.
 func TestAlerts(t *testing.T) {
 	b, err := os.ReadFile("monitoring/alerts.yml")
 	if err != nil {
@@ -124,14 +125,17 @@ func TestAlerts(t *testing.T) {
 	if err := d.Decode(&file); err != nil {
 		t.Fatal(err)
 	}
-	expressions, runbook := map[string]string{}, runbookAnchors(t)
+	expressions := map[string]string{}
 	names := map[string]bool{}
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
 			expressions[r.Alert] = r.Expr
-			if link := r.Annotations["runbook_url"]; !slices.Contains(runbook, link) {
-				t.Errorf("%s: there is no %q in the runbook", r.Alert, link)
+			section := r.Annotations["runbook"]
+			url, query := expandLink(t, r.Annotations["runbook_url"], "idv-2:8443", "idv-1:8443")
+			if !strings.HasPrefix(section, "docs/runbook.md#") || url != "https://idv-2:8443"+manual.URL(section) {
+				t.Errorf("%s: names %q and links to %q", r.Alert, section, url)
 			}
+			expressions["the link of "+r.Alert] = query
 			if r.Alert == "" || names[r.Alert] || r.Annotations["summary"] == "" || !slices.Contains([]string{"warning", "critical"}, r.Labels["severity"]) {
 				t.Errorf("%+v", r)
 			}
@@ -159,18 +163,13 @@ func TestBoard(t *testing.T) {
 	if err := json.Unmarshal(b, &board); err != nil {
 		t.Fatal(err)
 	}
-	expressions, runbook := map[string]string{}, runbookAnchors(t)
+	expressions := map[string]string{}
 	for i, p := range board.Panels {
 		if p.ID != i+1 || p.Title == "" || (p.Type == "row") != (len(p.Targets) == 0) {
 			t.Errorf("panel %d: %+v", i, p)
 		}
 		for j, target := range p.Targets {
 			expressions[fmt.Sprintf("panel %d (%s), query %d", p.ID, p.Title, j+1)] = target.Expr
-		}
-		for _, link := range regexp.MustCompile(`docs/runbook\.md#[a-z0-9-]+`).FindAllString(p.Description, -1) {
-			if !slices.Contains(runbook, link) {
-				t.Errorf("%s: there is no %q in the runbook", p.Title, link)
-			}
 		}
 	}
 	checkExpressions(t, expressions)

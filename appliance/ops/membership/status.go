@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -177,15 +178,18 @@ func (o *Overview) rotationBlockers() (names []string) {
 // cannot vote until all voters are up.
 func (o *Overview) addAdvice(voters, up, withheld int) {
 	say := func(format string, args ...any) { o.Advice = append(o.Advice, fmt.Sprintf(format, args...)) }
+	cite := func(ref, format string, args ...any) { say("%s", manual.Cite(fmt.Sprintf(format, args...), ref)) }
 	switch {
 	case o.Quorum:
 	case up == voters, up-withheld > voters/2:
 		say("the leader is changing: try again shortly.")
 	case up > voters/2:
-		say("%d of %d voters answer, but %d of them cannot vote yet: nothing can be written. Start the missing nodes.", up, voters, withheld)
+		cite("docs/runbook.md#no-majority",
+			"%d of %d voters answer, but %d of them cannot vote yet: nothing can be written. Start the missing nodes.", up, voters, withheld)
 	default:
-		say("%d of %d voters answer, which is not a majority: nothing can be written. Start the missing nodes, or put their disks into other "+
-			"servers. If a majority of the disks is lost for good, see 'gatehouse help data recover'.", up, voters)
+		cite("docs/runbook.md#no-majority",
+			"%d of %d voters answer, which is not a majority: nothing can be written. Start the missing nodes, or put their disks into other "+
+				"servers. If a majority of the disks is lost for good, see 'gatehouse help data recover'.", up, voters)
 	}
 	joining := 0
 	for _, m := range o.Members {
@@ -195,14 +199,16 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 		}
 		switch {
 		case !m.Up && m.NoVote:
-			say("the inference node %s does not answer. The other nodes take its verifications, but an erasure cannot reach its disk: check that "+
-				"server. If it will not come back, run 'gatehouse cluster remove %s' and wipe its disk.", name, name)
+			cite("docs/runbook.md#one-node-is-down",
+				"the inference node %s does not answer. The other nodes take its verifications, but an erasure cannot reach its disk: check that "+
+					"server. If it will not come back, run 'gatehouse cluster remove %s' and wipe its disk.", name, name)
 		case !m.Up:
-			say("%s does not answer: check that server. If it will not come back, run 'gatehouse cluster replace %s'.", name, name)
+			cite("docs/runbook.md#one-node-is-down",
+				"%s does not answer: check that server. If it will not come back, run 'gatehouse cluster replace %s'.", name, name)
 		case m.Report.Sealed:
-			say("%s is sealed: run 'gatehouse unseal' there.", name)
+			cite("docs/runbook.md#a-node-is-sealed", "%s is sealed: run 'gatehouse unseal' there.", name)
 		case m.Report.Full:
-			say("%s has a full disk: free some space there.", name)
+			cite("docs/runbook.md#a-disk-is-full", "%s has a full disk: free some space there.", name)
 		}
 		for _, k := range m.Report.Alarms {
 			switch {
@@ -210,14 +216,16 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 			case k.Description() == "":
 				say("%s has an alarm that this node does not know, %.64q: see the log there.", name, k)
 			default:
-				say("%s says: %s %s", name, k.Description(), k.Advice())
+				cite(k.Runbook(), "%s says: %s %s", name, k.Description(), k.Advice())
 			}
 		}
 		if m.Up && m.Skew.Abs() > warnSkew {
-			say("the clock of %s differs by %v from this node's: check its time synchronisation.", name, m.Skew.Round(time.Second/10))
+			cite("docs/runbook.md#a-clock-is-wrong",
+				"the clock of %s differs by %v from this node's: check its time synchronisation.", name, m.Skew.Round(time.Second/10))
 		}
 		if !m.Expiry.IsZero() && time.Until(m.Expiry) < warnExpiry {
-			say("the certificate of %s expires on %s and has not been renewed: see the log there.", name, m.Expiry.UTC().Format(time.DateOnly))
+			cite("docs/runbook.md#a-certificate-has-expired",
+				"the certificate of %s expires on %s and has not been renewed: see the log there.", name, m.Expiry.UTC().Format(time.DateOnly))
 		}
 		switch {
 		case m.Votes():

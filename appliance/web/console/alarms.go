@@ -3,6 +3,7 @@ package console
 import (
 	"strings"
 
+	"gatehouse/appliance/base/manual"
 	"gatehouse/ui"
 )
 
@@ -14,7 +15,7 @@ func (v *requestContext) alarmViews() (all []ui.Alarm, err error) {
 	}
 	for _, a := range v.Anomalies.Active(v.who, platform) {
 		title, _, _ := strings.Cut(a.Kind.Description(), ".")
-		all = append(all, ui.Alarm{Title: title, Detail: toSentence(a.Detail), Advice: a.Kind.Advice(), Since: a.Since})
+		all = append(all, ui.Alarm{Title: title, Detail: toSentence(a.Detail), Advice: a.Kind.Advice(), Runbook: manual.URL(a.Kind.Runbook()), Since: a.Since})
 	}
 	return all, nil
 }

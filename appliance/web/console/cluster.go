@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/engine/onnx"
 	"gatehouse/ui"
@@ -22,13 +23,17 @@ func (v *requestContext) showCluster() error {
 	if err != nil {
 		return err
 	}
-	p := &ui.Cluster{Whole: whole, At: v.Now(), Advice: o.Advice}
+	p := &ui.Cluster{Whole: whole, At: v.Now()}
+	for _, a := range o.Advice {
+		text, ref := manual.CutCitation(a)
+		p.Advice = append(p.Advice, ui.Advice{Text: text, Runbook: manual.URL(ref)})
+	}
 	if p.Alarms, err = v.alarmViews(); err != nil {
 		return err
 	}
 	p.Verdict, p.Why = clusterVerdict(o)
 	if !slices.ContainsFunc(o.Members, func(m membership.MemberStatus) bool { return !m.NoVote && m.Node != o.Leader }) {
-		p.Advice = append(p.Advice, "with two more nodes, one may fail: run 'gatehouse cluster invite'.")
+		p.Advice = append(p.Advice, ui.Advice{Text: "with two more nodes, one may fail: run 'gatehouse cluster invite'."})
 	}
 	for i := range o.Members {
 		m := &o.Members[i]
@@ -40,7 +45,7 @@ func (v *requestContext) showCluster() error {
 	if whole {
 		p.Cards = gpuViews(v.Engine.Devices())
 	} else if len(p.Advice) > 0 {
-		p.Advice = []string{"the cluster needs attention from its administrators."}
+		p.Advice = []ui.Advice{{Text: "the cluster needs attention from its administrators."}}
 	}
 	if o.Quorum {
 		p.TenantKeys = v.tenantKeyViews()

@@ -104,6 +104,7 @@ func (v *requestContext) redirect(path string, query ...string) error {
 func (v *requestContext) buildLayout(title string) (*ui.Shell, error) {
 	done := v.r.URL.Query().Get("done")
 	s := &ui.Shell{Title: title, Nonce: randomToken(), Done: cmp.Or(caseFlash(done, v.r.URL.Query().Get("case")), flashMessage(done)), Demo: v.isDemo()}
+	s.Help = helpFor(v.r.URL.Path)
 	if v.who.Client == "" {
 		return s, nil
 	}
@@ -194,6 +195,7 @@ func (c *Console) WriteError(w http.ResponseWriter, r *http.Request, who access.
 		w.Header().Set("Retry-After", strconv.Itoa(int(p.After/time.Second)+1))
 	}
 	t := ui.Trouble{Title: p.Kind.Title(), Detail: toSentence(p.Detail), Next: toSentence(p.Advice()), Field: p.Field, Request: who.Request}
+	t.Runbook = runbookFor(p.Kind)
 	if p.Kind == problem.BadValue { // a slip in a form needs no reference to the node's log
 		t.Title, t.Request = "Check what you entered", ""
 	}
@@ -244,8 +246,8 @@ func WriteWaitingPage(w http.ResponseWriter, p *problem.Problem, request string)
 	w.Header().Set("Refresh", "5")
 	SetSecurityHeaders(w.Header())
 	v := &requestContext{Console: c, w: w, r: &http.Request{URL: &url.URL{}}}
-	return v.renderStatus(p.Kind.Status(), p.Kind.Title(),
-		&ui.MessagePage{Trouble: ui.Trouble{Title: p.Kind.Title(), Detail: toSentence(p.Detail), Next: toSentence(p.Advice()), Request: request}})
+	t := ui.Trouble{Title: p.Kind.Title(), Detail: toSentence(p.Detail), Next: toSentence(p.Advice()), Runbook: runbookFor(p.Kind), Request: request}
+	return v.renderStatus(p.Kind.Status(), t.Title, &ui.MessagePage{Trouble: t})
 }
 
 func toSentence(s string) string { return wording.Sentence(s) }

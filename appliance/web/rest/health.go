@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/audit"
@@ -201,7 +202,7 @@ func (s *Server) alarmsResponse(c access.Caller, platform bool) *[]api.StatusAla
 	}
 	var all []api.StatusAlarm
 	for _, a := range active {
-		all = append(all, api.StatusAlarm{Alarm: string(a.Kind), Detail: a.Detail, Next: a.Kind.Advice()})
+		all = append(all, api.StatusAlarm{Alarm: string(a.Kind), Detail: a.Detail, Next: manual.Cite(a.Kind.Advice(), a.Kind.Runbook())})
 	}
 	if all == nil {
 		return nil

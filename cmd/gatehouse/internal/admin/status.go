@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/kyc"
@@ -87,6 +88,9 @@ func describeStatus(s *api.Status) string {
 		if f.Error != nil {
 			text += ": " + *f.Error
 		}
+		if f.Alarm {
+			text = manual.Cite(text, "docs/runbook.md#audit-events-are-not-forwarded")
+		}
 		cli.WriteField(&w, "forwarding", text)
 	}
 	if h := s.Webhooks; h != nil && h.Webhooks > 0 {
@@ -98,7 +102,7 @@ func describeStatus(s *api.Status) string {
 			text += fmt.Sprintf(", %d undelivered, %d dropped", h.Undelivered, h.Dropped)
 		}
 		if h.Alarm {
-			text += ", ALARM"
+			text = manual.Cite(text+", ALARM", "docs/runbook.md#webhooks")
 		}
 		cli.WriteField(&w, "webhooks", text)
 	}
@@ -106,7 +110,7 @@ func describeStatus(s *api.Status) string {
 		cli.WriteField(&w, "note", note)
 	}
 	for _, warning := range cli.ValueOr(s.Warnings, nil) {
-		cli.WriteField(&w, "WARNING", warning)
+		cli.WriteField(&w, "WARNING", manual.Cite(warning, "docs/runbook.md#status-shows-a-warning"))
 	}
 	for _, a := range cli.ValueOr(s.Alarms, nil) {
 		cli.WriteField(&w, "ALARM", fmt.Sprintf("%s: %s. %s", a.Alarm, a.Detail, a.Next))

@@ -12,6 +12,7 @@ import (
 	"gatehouse/cmd/gatehouse/internal/host"
 	"gatehouse/cmd/gatehouse/internal/kyc"
 	"gatehouse/cmd/gatehouse/internal/local"
+	"gatehouse/cmd/gatehouse/internal/manual"
 )
 
 // group is a titled set of commands in the help overview.
@@ -48,7 +49,7 @@ func (a *app) groups() []group {
 			admin.ClientCommands(), admin.UserCommands(), admin.SealCommands(), admin.KeysCommands())},
 		{"Monitoring and support", []cli.Command{diagnostics.CapacityCommand(), diagnostics.LoadTestCommand(), diagnostics.SupportCommand()}},
 		{"Benchmarks on this machine", diagnostics.BenchCommands()},
-		{"About this program", []cli.Command{host.VersionCommand(), host.LicencesCommand(), a.completionCommand(), a.manCommand()}},
+		{"About this program", []cli.Command{manual.Command(), host.VersionCommand(), host.LicencesCommand(), a.completionCommand(), a.manCommand()}},
 	}
 }
 

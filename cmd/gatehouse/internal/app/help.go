@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -23,6 +24,9 @@ reached, is sealed or is too busy.
 `
 	commandRow = "  %-25s %s\n"
 )
+
+// manualPage matches a page of the manual that a help text names.
+var manualPage = regexp.MustCompile(`docs/[\w/-]+\.md(#[\w-]+)?`)
 
 // helpCommand replaces cobra's own, which exits with 0 for an unknown command.
 func (a *app) helpCommand() *cobra.Command {
@@ -68,10 +72,15 @@ func (a *app) printHelp(w io.Writer, node *cobra.Command) {
 	fmt.Fprintf(w, "gatehouse %s — %s\n\nUsage: gatehouse %s %s\n", name, node.Short, name, a.synopsis(node))
 	if c := a.commands[node]; c != nil {
 		fmt.Fprintf(w, "\n%s\n\nFlags:\n", strings.TrimSpace(c.Manual))
+		texts := c.Manual
 		c.AllFlags().VisitAll(func(f *flag.Flag) {
 			kind, text := flag.UnquoteUsage(f)
 			fmt.Fprintf(w, "  %-26s %s\n", strings.TrimSpace("--"+f.Name+" "+kind), text)
+			texts += " " + text
 		})
+		if page := manualPage.FindString(texts); page != "" && c.Name != "manual" {
+			fmt.Fprintf(w, "\n'gatehouse manual %s' prints that page.\n", page)
+		}
 	}
 	for _, alias := range node.Aliases {
 		fmt.Fprintf(w, "\nAlias: %s %s\n", node.Parent().CommandPath(), alias)
@@ -123,7 +132,7 @@ func (a *app) printOverview(w io.Writer, all bool) {
 	}
 	fmt.Fprint(w, "\n'gatehouse help COMMAND' prints its manual page, or lists its subcommands.\n")
 	if !all {
-		fmt.Fprint(w, "'gatehouse help --all' describes every command.\n")
+		fmt.Fprint(w, "'gatehouse help --all' describes every command; see also 'gatehouse manual'.\n")
 	}
 	fmt.Fprint(w, "\n", exitCodes)
 }

@@ -78,7 +78,7 @@ another building. The command checks that every node can write to the folders, a
 the nodes that it could not check because they are down. Files inherit the owner and
 mode of these folders. If the node's user has different UIDs on your servers, assign the
 folders to a common group with mode 2770. The systemd unit also needs ReadWritePaths=
-and UMask=0007 (see backup.md in the manual).
+and UMask=0007 (see docs/operations/backup.md).
 
 Either folder can also be in an S3-compatible store inside the bank, with an address
 like https://s3.bank.example:9000/BUCKET/FOLDER (add ?region=REGION if the store has a

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"io"
+	"io/fs"
 )
 
 // Exit codes, as documented in the manual.
@@ -50,6 +51,8 @@ type Build struct {
 	Version string
 	// ReleaseKeys lists the keys whose releases the program accepts, in the format of bundle.ParseKeys.
 	ReleaseKeys string
+	// Manual holds the pages and the site of the release's manual. It is nil if the program was built without them.
+	Manual fs.FS
 }
 
 // CommonFlags holds the flags shared by all commands, by online commands and by model commands.

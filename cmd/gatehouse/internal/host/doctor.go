@@ -172,7 +172,7 @@ func (r *runFlags) checkNode(ctx context.Context, c *cli.Call) []installer.Check
 	for _, k := range ready.Checks {
 		one := installer.Check{Name: "node: " + k.Name, Verdict: installer.Pass, Found: cli.ValueOr(k.Detail, "in order")}
 		if !k.Ok {
-			one.Verdict, one.Remedy = installer.Fail, "see 'gatehouse cluster status' and docs/runbook.md"
+			one.Verdict, one.Remedy = installer.Fail, "see 'gatehouse cluster status' and 'gatehouse manual docs/runbook.md'"
 		}
 		all = append(all, one)
 	}
@@ -184,7 +184,7 @@ func (r *runFlags) checkNode(ctx context.Context, c *cli.Call) []installer.Check
 		return all // only readiness is public
 	}
 	if err != nil {
-		return append(all, installer.Check{Name: "cluster", Verdict: installer.Fail, Found: err.Error(), Remedy: "see docs/runbook.md"})
+		return append(all, installer.Check{Name: "cluster", Verdict: installer.Fail, Found: err.Error(), Remedy: "see 'gatehouse manual docs/runbook.md'"})
 	}
 	return append(all, clusterChecks(s)...)
 }

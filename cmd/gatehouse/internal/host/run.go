@@ -346,7 +346,7 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP)
 	defer signal.Stop(hangup)
-	r.config.Version, r.config.Log, r.config.Reserve = c.Build.Version, log, r.reserve<<20
+	r.config.Version, r.config.Manual, r.config.Log, r.config.Reserve = c.Build.Version, c.Build.Manual, log, r.reserve<<20
 	if file := os.Getenv(clockOffsetVariable); file != "" {
 		log.Warn("the clock is shifted, for tests", "by", file)
 		r.config.Now = offsetClock(file)

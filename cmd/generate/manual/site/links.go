@@ -34,6 +34,14 @@ func (b *builder) resolveLinks(p *page) {
 		default:
 			destination = new([]byte(l.label))
 		}
+		if address := string(*destination); strings.HasPrefix(address, "https://") && l.node.Kind() != ast.KindImage {
+			// The manual is read offline, so a cited source is shown as its address.
+			if l.label != address {
+				address = l.label + " (" + address + ")"
+			}
+			replaceWithText(l.node, address)
+			continue
+		}
 		target, anchor, err := b.resolve(p, string(*destination))
 		if err == nil {
 			l.target, *destination = target, []byte(relativeURL(manual.SiteFile(p.source), manual.SiteFile(target), anchor))
@@ -43,10 +51,12 @@ func (b *builder) resolveLinks(p *page) {
 		if !errors.Is(err, errSourceCode) || strings.HasPrefix(p.source, "docs/") {
 			b.fault(p.source, "link to %s: %v", *destination, err)
 		}
-		if parent := l.node.Parent(); parent != nil {
-			parent.ReplaceChild(parent, l.node, verbatim(html.EscapeString(l.label)))
-		}
+		replaceWithText(l.node, l.label)
 	}
+}
+
+func replaceWithText(n ast.Node, text string) {
+	n.Parent().ReplaceChild(n.Parent(), n, verbatim(html.EscapeString(text)))
 }
 
 // resolve returns the source and the anchor that a link of a page names.
@@ -56,7 +66,7 @@ func (b *builder) resolve(from *page, destination string) (target, anchor string
 		return "", "", err
 	}
 	if u.Scheme != "" || u.Host != "" || path.IsAbs(u.Path) {
-		return "", "", errors.New("it leaves the manual, which is read offline: write the address as text")
+		return "", "", errors.New("it leaves the manual, which is read offline")
 	}
 	if target = from.source; u.Path != "" {
 		target = path.Join(path.Dir(from.source), u.Path)

@@ -1,0 +1,69 @@
+package console
+
+import (
+	"strings"
+
+	"gatehouse/appliance/base/manual"
+	"gatehouse/appliance/base/problem"
+)
+
+// helpFor returns the section of the manual that describes the page at a URL path. The first matching prefix counts.
+func helpFor(path string) string {
+	for _, h := range [][2]string{
+		{"/console/sign-in", "docs/operations/users.md"},
+		{"/console/account", "docs/operations/users.md"},
+		{"/console/staff", "docs/operations/users.md"},
+		{overviewPath, "docs/compliance/reports.md"},
+		{tariffPath, "docs/compliance/reports.md#the-tariff"},
+		{reportsPage, "docs/compliance/reports.md"},
+		{"/console/queue", "docs/compliance/console.md#the-queue"},
+		{"/console/cases", "docs/compliance/console.md#decide-a-case"},
+		{newVerificationPath, "docs/compliance/console.md#verify-a-customer-by-upload"},
+		{sendLinkPath, "docs/compliance/console.md#send-the-customer-a-link"},
+		{exportPath, "docs/compliance/console.md#export"},
+		{"/console/sessions", "docs/compliance/console.md#find-a-customer"},
+		{"/console/find", "docs/compliance/console.md#find-a-customer"},
+		{"/console/customers", "docs/compliance/console.md#find-a-customer"},
+		{approvalsPath, "docs/compliance/console.md#approve-a-request"},
+		{"/console/lists", "docs/compliance/screening/lists.md"},
+		{"/console/screening/file", "docs/compliance/screening/batch.md"},
+		{"/console/screening", "docs/compliance/screening.md"},
+		{"/console/rescreening", "docs/compliance/screening/new-matcher.md"},
+		{blocklistPath, "docs/compliance/console.md#the-blocklist"},
+		{"/console/retention", "docs/compliance/retention.md"},
+		{"/console/audit", "docs/reference/audit-events.md"},
+		{trustPath, "docs/operations/trust-store.md"},
+		{"/console/rules", "docs/compliance/rules.md"},
+		{"/console/settings", "docs/compliance/console.md#change-rules-and-settings"},
+		{webhooksPath, "docs/integrate/webhooks.md"},
+		{ssoPath, "docs/operations/single-sign-on.md"},
+		{connectorsPath, "docs/compliance/screening/connectors.md"},
+		{integrationsPath, "docs/compliance/console.md#integrations"},
+		{"/console/cluster", "docs/runbook.md"},
+		{tenantsPath, "docs/operations/tenants.md"},
+		{tierPath, "docs/operations/storage-tiers.md"},
+		{backupsPath, "docs/operations/backup.md"},
+		{"/console/galleries", "docs/runbook.md#a-gallery-does-not-load"},
+		{modelsPath, "docs/operations/models.md"},
+	} {
+		if !strings.HasPrefix(path, h[0]) {
+			continue
+		}
+		if h[0] == "/console/customers" && (strings.HasSuffix(path, "/erase") || strings.HasSuffix(path, "/relationship")) {
+			return manual.URL("docs/compliance/retention.md")
+		}
+		return manual.URL(h[1])
+	}
+	return ""
+}
+
+// runbookFor returns the section of the runbook for a refusal that the node's condition causes, or "".
+func runbookFor(k problem.Kind) string {
+	return manual.URL(map[problem.Kind]string{
+		problem.Sealed:       "docs/runbook.md#a-node-is-sealed",
+		problem.Unavailable:  "docs/runbook.md#no-majority",
+		problem.DiskFull:     "docs/runbook.md#a-disk-is-full",
+		problem.TenantLocked: "docs/runbook.md#a-tenant-is-locked",
+		problem.Internal:     "docs/runbook.md#requests-fail",
+	}[k])
+}

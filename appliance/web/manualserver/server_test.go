@@ -1,0 +1,107 @@
+package manualserver_test
+
+import (
+	"compress/gzip"
+	"io"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"gatehouse/appliance/web/manualserver"
+)
+
+// serve starts a server, and returns a function that sends a request with alternating header names and values.
+func serve(t *testing.T, built fs.FS) func(method, path string, headers ...string) (*http.Response, string) {
+	t.Helper()
+	pages, err := manualserver.New(built)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(pages.Beside(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) })))
+	t.Cleanup(server.Close)
+	return func(method, path string, headers ...string) (*http.Response, string) {
+		t.Helper()
+		r, err := http.NewRequest(method, server.URL+path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Header.Set("Accept-Encoding", "identity")
+		for i := 0; i < len(headers); i += 2 {
+			r.Header.Set(headers[i], headers[i+1])
+		}
+		resp, err := server.Client().Transport.RoundTrip(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer resp.Body.Close()
+		body, err := io.ReadAll(resp.Body)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return resp, string(body)
+	}
+}
+
+func sample() fs.FS {
+	return fstest.MapFS{"manual/index.html": {Data: []byte("index")}, "manual/audit/verifier.html": {Data: []byte("verifier")},
+		"manual/example.txt": {Data: []byte("<html>")}, "contents.json": {Data: []byte("[]")}}
+}
+
+func TestPaths(t *testing.T) {
+	do := serve(t, sample())
+	for request, want := range map[string]int{
+		"GET /manual/": 200, "HEAD /manual/index.html": 200, "GET /manual": 301, "POST /manual/": 405,
+		"GET /manual/audit/": 404, "GET /manual/../contents.json": 404, "GET /manual/%2e%2e/v1/status": 404,
+		"GET /manuals": http.StatusTeapot, "GET /v1/manual/": http.StatusTeapot, "GET /": http.StatusTeapot,
+	} {
+		method, path, _ := strings.Cut(request, " ")
+		if resp, _ := do(method, path); resp.StatusCode != want {
+			t.Errorf("%s: %d, want %d", request, resp.StatusCode, want)
+		}
+	}
+	if resp, body := serve(t, nil)("GET", "/manual/"); resp.StatusCode != 404 || !strings.Contains(body, "built without") {
+		t.Errorf("without a manual: %d %s", resp.StatusCode, body)
+	}
+}
+
+func TestOnlyTheVerifierMayRunInlineScript(t *testing.T) {
+	do := serve(t, sample())
+	for path, inline := range map[string]bool{"/manual/": false, "/manual/example.txt": false, "/manual/gone": false, "/manual/audit/verifier.html": true} {
+		resp, _ := do("GET", path)
+		policy := resp.Header.Get("Content-Security-Policy")
+		if !strings.HasPrefix(policy, "default-src 'none';") || strings.Contains(policy, "connect-src") || strings.Contains(policy, "unsafe") != inline ||
+			resp.Header.Get("X-Content-Type-Options") != "nosniff" {
+			t.Errorf("%s: %v", path, resp.Header)
+		}
+	}
+	if resp, _ := do("GET", "/manual/example.txt"); resp.Header.Get("Content-Type") != "text/plain; charset=utf-8" {
+		t.Error(resp.Header)
+	}
+}
+
+func TestCompressionAndTags(t *testing.T) {
+	do := serve(t, sample())
+	plain, body := do("GET", "/manual/", "Accept-Encoding", "br, gzip;q=0")
+	if body != "index" || plain.Header.Get("Content-Encoding") != "" {
+		t.Errorf("%q, %v", body, plain.Header)
+	}
+	packed, body := do("GET", "/manual/", "Accept-Encoding", "br, gzip")
+	zr, err := gzip.NewReader(strings.NewReader(body))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text, err := io.ReadAll(zr); err != nil || string(text) != "index" || packed.Header.Get("Content-Encoding") != "gzip" {
+		t.Errorf("%q, %v, %v", text, err, packed.Header)
+	}
+	if resp, _ := do("GET", "/manual/", "If-None-Match", plain.Header.Get("ETag")); resp.StatusCode != 304 {
+		t.Errorf("with its tag: %d", resp.StatusCode)
+	}
+	for path, tag := range map[string]string{"/manual/": packed.Header.Get("ETag"), "/manual/example.txt": plain.Header.Get("ETag")} {
+		if resp, _ := do("GET", path, "If-None-Match", tag); resp.StatusCode != 200 {
+			t.Errorf("%s with another tag: %d", path, resp.StatusCode)
+		}
+	}
+}

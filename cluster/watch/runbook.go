@@ -1,0 +1,53 @@
+package watch
+
+// Runbook returns the section of the manual that explains the alarm. The runbook's table of alarms covers the kinds
+// that have no section of their own.
+func (k Kind) Runbook() string {
+	switch k {
+	case Stalled:
+		return "docs/runbook.md#a-disk-stalls-or-fails"
+	case Full:
+		return "docs/runbook.md#a-disk-is-full"
+	case ClockBehind, Skewed:
+		return "docs/runbook.md#a-clock-is-wrong"
+	case ZoneMajority:
+		return "docs/runbook.md#a-majority-shares-a-zone"
+	case SlowLink:
+		return "docs/runbook.md#a-link-between-nodes-is-slow"
+	case Copied, VoteWithheld:
+		return "docs/runbook.md#a-data-directory-was-copied-or-restored"
+	case BackupLate:
+		return "docs/runbook.md#the-backup-is-missing-or-fails"
+	case StandbyLate:
+		return "docs/runbook.md#a-standby-is-late"
+	case TierFailing:
+		return "docs/runbook.md#the-storage-tier-fails"
+	case ListOutdated:
+		return "docs/runbook.md#a-screening-list-is-outdated"
+	case TrustStale:
+		return "docs/runbook.md#a-trust-store-is-stale"
+	case CommandFault, TaskParked:
+		return "docs/runbook.md#a-request-is-refused-as-a-defect"
+	case ApproversRelated:
+		return "docs/runbook.md#two-approvers-have-the-same-creator"
+	case RescreeningStalled:
+		return "docs/runbook.md#rescreening-is-stalled"
+	case RescreeningPaused:
+		return "docs/runbook.md#rescreening-is-paused"
+	case CanaryRolledBack:
+		return "docs/runbook.md#a-canary-was-rolled-back"
+	case RecomputationStalled:
+		return "docs/runbook.md#the-recomputation-is-stalled"
+	case PackNotLoaded:
+		return "docs/runbook.md#a-node-cannot-load-a-model-pack"
+	case TenantLocked, TenantKeyUnchecked:
+		return "docs/runbook.md#a-tenant-is-locked"
+	case ManyRejections:
+		return "docs/runbook.md#many-verifications-are-rejected"
+	case LoadHigh:
+		return "docs/runbook.md#capacity-is-running-out"
+	case ManyErrors, ManyAttacks, VolumeHigh, VolumeLow:
+		return "docs/runbook.md#anomaly-alarms"
+	}
+	return "docs/runbook.md#alarms-in-a-nodes-log"
+}

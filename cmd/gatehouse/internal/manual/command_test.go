@@ -1,0 +1,93 @@
+package manual
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/generate/manual/site"
+)
+
+func buildManual(t *testing.T) fs.FS {
+	t.Helper()
+	m, err := site.Build(site.Config{Repository: os.DirFS("../../../.."), Version: "1.2.3"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	built := fstest.MapFS{}
+	for name, content := range m.Files {
+		built[name] = &fstest.MapFile{Data: content}
+	}
+	return built
+}
+
+func call(t *testing.T, built fs.FS, args ...string) (string, error) {
+	t.Helper()
+	var out strings.Builder
+	command, c := Command(), &cli.Call{Out: &cli.Output{W: &out}, Build: cli.Build{Manual: built}}
+	flags := command.FlagSet(c)
+	do := command.Flags(flags)
+	args, err := cli.ParseInterspersed(flags, args)
+	if err == nil {
+		err = do(t.Context(), c, args)
+	}
+	return out.String(), err
+}
+
+func TestCommand(t *testing.T) {
+	built := buildManual(t)
+	for args, want := range map[string]string{
+		"":                            `docs/runbook\.md +\w`,
+		"runbook#no-majority":         `^## No majority\n[^#]*(\w#[^#]*)*$`,
+		"docs/runbook.md#no-majority": `^## No majority\n`,
+		"runbook#one-node-is-away":    `^## One node is down\n`,
+		"backup":                      `^# Backup`,
+		"--json operations/backup.md": `"path": "docs/operations/backup.md"`,
+		"--search MAJORITY no":        `^  docs/runbook\.md#no-majority +No majority\n`,
+		"--search zzzz":               `^No section`,
+
+		"https://idv-1:8443/manual/runbook.html#no-majority": `^## No majority\n`,
+	} {
+		if out, err := call(t, built, strings.Fields(args)...); err != nil || !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%q: %v\n%.600s", args, err, out)
+		}
+	}
+	for _, args := range []string{"gone", "runbook#gone", "../go.mod", "runbook backup", "--search", "--out dir runbook"} {
+		if out, err := call(t, built, strings.Fields(args)...); !errors.Is(err, cli.ErrUsage) || out != "" {
+			t.Errorf("%q: %v, %q", args, err, out)
+		}
+	}
+	if _, err := call(t, nil); err == nil || !strings.Contains(err.Error(), "built without") {
+		t.Errorf("without a manual: %v", err)
+	}
+
+	// The release bundle holds this text, and nothing that a link could lead to.
+	if notes, err := call(t, built, "release-notes"); err != nil || strings.Contains(notes, "](") || !strings.Contains(notes, "(docs/") {
+		t.Errorf("the release notes still have links, or no paths: %v", err)
+	}
+
+	dir := t.TempDir()
+	for range 2 {
+		if _, err := call(t, built, "--out", dir); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range []string{"manual/runbook.html", "manual/operations/backup.html", "docs/runbook.md", "README.md", "NOTICE"} {
+		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestSpellOutLinks(t *testing.T) {
+	got := spellOutLinks("<a id=\"x\"></a>\n\n[The `a[0]`\nrow](../runbook.md#a), [here](#b), `[code](c)`\n```\n[d](e)\n```\n\n", "docs/operations/backup.md")
+	if want := "The `a[0]`\nrow (docs/runbook.md#a), here (docs/operations/backup.md#b), `[code](c)`\n```\n[d](e)\n```\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -1,0 +1,72 @@
+package site_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"gatehouse/appliance/web/manualserver"
+	"gatehouse/engine/enginetest"
+	"gatehouse/ui/chromium/tabtest"
+)
+
+// SHOTS=DIR saves screenshots.
+func TestInBrowser(t *testing.T) {
+	built := fstest.MapFS{}
+	for name, content := range buildReal(t).Files {
+		built[name] = &fstest.MapFile{Data: content}
+	}
+	pages, err := manualserver.New(built)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewTLSServer(pages.Beside(http.NotFoundHandler()))
+	defer server.Close()
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, built); err != nil {
+		t.Fatal(err)
+	}
+	b := tabtest.Open(tabtest.Browser(t, server.Certificate()), t)
+
+	for _, root := range []string{server.URL, "file://" + folder} {
+		b.Go(root + "/manual/operations/backup.html")
+		b.Click(".menu-button")
+		b.See(".nav input")
+		b.Shot("menu")
+		b.Run(`document.querySelector(".nav input").value = "No majority"; document.querySelector(".nav form").requestSubmit()`)
+		b.Click("#results li:first-child a")
+		b.Until(`location.href.endsWith("/manual/runbook.html#no-majority") && document.querySelector("h2:target")`)
+	}
+	b.Go(server.URL + "/manual/search.html?q=%3Cimg+src%3Dx%3E+(%5B")
+	b.Until(`document.getElementById("count").textContent.startsWith("No section")`)
+
+	for name, page := range map[string]string{"index": "index", "page": "operations/backup", "search": "search"} {
+		b.Go(server.URL + "/manual/" + page + ".html?q=disk+full")
+		audit(t, b, name)
+	}
+}
+
+// audit checks the open page with axe-core, and that it is no wider than the window.
+func audit(t *testing.T, b *tabtest.Tab, name string) {
+	t.Helper()
+	tabtest.Ask[bool](b, string(enginetest.Asset(t, "axe.min.js"))+";true")
+	for _, look := range []struct {
+		name          string
+		width, height int64
+	}{{"desktop-dark", 1440, 900}, {"phone-light", 320, 740}} {
+		_, scheme, _ := strings.Cut(look.name, "-")
+		b.Resize(look.width, look.height)
+		b.Prefer("prefers-color-scheme", scheme)
+		b.Shot(name + "-" + look.name)
+		for _, fault := range tabtest.Ask[[]string](b, `axe.run(document, {preload: false, runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa",
+			"best-practice"]}).then((r) => r.violations.flatMap((v) => v.nodes.map((n) => v.id + ": " + n.html + n.failureSummary)))`) {
+			t.Errorf("%s, %s: %s", name, look.name, fault)
+		}
+		if tabtest.Ask[bool](b, `document.documentElement.scrollWidth > document.documentElement.clientWidth`) {
+			t.Errorf("%s, %s: the page scrolls sideways", name, look.name)
+		}
+	}
+}
