@@ -50,8 +50,11 @@ var (
 	ErrRunning    = errors.New("a node is running that the service does not manage: stop it first")
 	ErrHome       = errors.New(
 		"is in a home directory, which the service cannot see: move it elsewhere, " +
-			"see 'A node that you started by hand' in docs/operations/special-installs.md")
+			"see " + startedByHand)
 )
+
+// startedByHand is the command that explains how to turn such a node into a service.
+const startedByHand = "'gatehouse manual docs/operations/special-installs.md#a-node-that-you-started-by-hand'"
 
 // RunFunc runs a system command and waits for it to exit.
 type RunFunc func(ctx context.Context, name string, args ...string) error
@@ -147,7 +150,7 @@ const Start = "start the service"
 // be repeated.
 func (i *Installation) Steps() ([]Step, error) {
 	if st, err := os.Lstat(i.path(customUnit)); err == nil && st.Mode().IsRegular() {
-		return nil, fmt.Errorf("%s %w: see 'A node that you started by hand' in docs/operations/special-installs.md", i.path(customUnit), ErrOwnUnit)
+		return nil, fmt.Errorf("%s %w: see %s", i.path(customUnit), ErrOwnUnit, startedByHand)
 	}
 	node, err := i.ReadNode(i.Data)
 	if err != nil {

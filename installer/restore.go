@@ -68,7 +68,7 @@ func (i *Installation) restoreSteps() (steps []Step, err error) {
 		for _, dir := range i.Restore.Folders {
 			// The group bits also reflect any ACL.
 			if st, err := os.Stat(i.path(dir)); err == nil && st.Mode()&0o055 == 0 && st.Sys().(*syscall.Stat_t).Uid != as.Uid {
-				return fmt.Errorf("%s is readable only by its owner, which is not the user %s (%d): see docs/operations/restore.md",
+				return fmt.Errorf("%s is readable only by its owner, which is not the user %s (%d): see 'gatehouse manual docs/operations/restore.md'",
 					dir, User, as.Uid)
 			}
 		}

@@ -168,7 +168,8 @@ func withWriteAccessHint(err error) error {
 			err)
 	case errors.Is(err, fs.ErrPermission) && !errors.Is(err, backup.ErrStore):
 		return fmt.Errorf("%w. The node runs as user %d. Give the folder and its contents to a group that has the same number on all servers "+
-			"and includes the node's user, with mode 2770; a service also needs UMask=0007 (see 'gatehouse manual docs/operations/backup.md')", err, os.Geteuid())
+			"and includes the node's user, with mode 2770; a service also needs UMask=0007 "+
+			"(see 'gatehouse manual docs/operations/backup.md')", err, os.Geteuid())
 	}
 	return err
 }

@@ -120,7 +120,8 @@ func (p *page) openSection(h *ast.Heading, title, anchor string) {
 			s.End = min(s.End, start)
 		}
 	}
-	p.sections = append(p.sections, &section{Section: manual.Section{Title: title, Anchors: []string{anchor}, Start: start, End: len(p.content)}, level: h.Level})
+	opened := manual.Section{Title: title, Anchors: []string{anchor}, Start: start, End: len(p.content)}
+	p.sections = append(p.sections, &section{Section: opened, level: h.Level})
 }
 
 // uniqueAnchor derives a heading's anchor as GitHub does: lower case, hyphens for spaces, no other punctuation, and a

@@ -47,7 +47,8 @@ func TestBuild(t *testing.T) {
 	}
 	for name, parts := range map[string][]string{
 		"manual/run/book.html": {"Version 1.2.3", `href="../manual.css"`, `<a id="old"></a>`, `<h2 id="no-majority">`, `<img src="plot.svg"`,
-			`<a href="../audit/guide.html#guide">`, `<a href="#old">`, "<details open><summary>Operate</summary>\n" + `<a href="book.html" aria-current="page">Run`,
+			`<a href="../audit/guide.html#guide">`, `<a href="#old">`,
+			"<details open><summary>Operate</summary>\n" + `<a href="book.html" aria-current="page">Run`,
 			`<a href="../audit/verifier.html">`},
 		"manual/audit/guide.html":    {"<p>A standard (https://example.org/a) says <code>&lt;b&gt;</code>."},
 		"manual/about.html":          {`<p>The source, <a href="LICENSE.txt">the terms</a>, <a href="index.html">`},
@@ -94,7 +95,8 @@ func TestFaults(t *testing.T) {
 }
 
 func TestAnchors(t *testing.T) {
-	got := site.Anchors([]byte("# A node's `--data_dir`, 0.3.0\n## Größe – 1:N & [more](x.md)\n## Same\n## Same\n## Same 1\n```\n# code\n```\n## a \\* *b* m²\n"))
+	got := site.Anchors([]byte("# A node's `--data_dir`, 0.3.0\n## Größe – 1:N & [more](x.md)\n" +
+		"## Same\n## Same\n## Same 1\n```\n# code\n```\n## a \\* *b* m²\n"))
 	want := []string{"a-nodes---data_dir-030", "größe--1n--more", "same", "same-1", "same-1-1", "a--b-m"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
