@@ -158,10 +158,17 @@ generate:
 	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
 	go run $(ESBUILD) appliance/web/capture/journey/camera.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=appliance/web/capture/journey/camera.js
+	@$(MAKE) --no-print-directory -s references
+
+# Writes the manual's references from the program's own definitions.
+.PHONY: references
+references: assets
+	go run ./cmd/gatehouse/reference
 
 GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js
 GENERATED += appliance/web/capture/journey/camera.js
 GENERATED += cmd/generate/manual/site/search.js
+GENERATED += $(patsubst %,docs/reference/%.md,commands roles signals reason-codes settings metrics)
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }

@@ -17,12 +17,13 @@ import (
 	"gatehouse/store/state"
 )
 
-// Exit codes for fatal errors. They tell a supervisor whether a restart can help.
+// Exit codes for fatal errors. They tell a supervisor whether a restart can help. The manual's table is
+// generated from their comments.
 const (
 	ExitFull    = 10 // the disk is full
 	ExitDisk    = 11 // the disk failed
-	ExitHistory = 12 // the log, state, keys, signed checkpoints or directory are damaged or inconsistent
-	ExitUnknown = 13 // an entry that only a newer release understands
+	ExitHistory = 12 // the log, state, keys, signed checkpoints or directory are damaged or inconsistent, or this is a copy of a running node
+	ExitUnknown = 13 // a newer release wrote an entry that this one does not understand
 	ExitRemoved = 14 // the node was removed from its cluster
 	ExitFenced  = 15 // a promoted standby has replaced the cluster
 )

@@ -80,6 +80,7 @@ tags:
 #   x-roles   a caller needs one of these roles; an empty list means that no credential is needed
 #   x-audit   the audit action that a successful call records, if any
 #   x-traits  special treatment by the server: sealed, local, bulk, probe (see access.Trait)
+#   x-four-eyes  when a second person must approve, for the manual's page of roles
 #   x-client  the name of a method to generate for the Go client; without it, the method is written by hand
 paths:
   /livez:
@@ -618,6 +619,7 @@ paths:
     post:
       operationId: canaryModels
       x-roles: [platform_admin]
+      x-four-eyes: always
       x-audit: model.canary
       x-client: CanaryModels
       tags: [models]
@@ -668,6 +670,7 @@ paths:
     post:
       operationId: promoteModels
       x-roles: [platform_admin]
+      x-four-eyes: always
       x-audit: model.activate
       x-client: PromoteModels
       tags: [models]
@@ -1226,6 +1229,7 @@ paths:
     post:
       operationId: requestTenantAction
       x-roles: [platform_admin]
+      x-four-eyes: always
       x-audit: tenant.request
       x-client: RequestTenantAction
       tags: [administration]
@@ -2229,6 +2233,7 @@ paths:
     post:
       operationId: changeRules
       x-roles: [tenant_admin, compliance]
+      x-four-eyes: if the setting `changes.second_person` is on
       x-audit: rules.activate
       tags: [policy]
       summary: Replace the tenant's decision rules
@@ -2295,6 +2300,7 @@ paths:
     post:
       operationId: undoRules
       x-roles: [tenant_admin, compliance]
+      x-four-eyes: if the setting `changes.second_person` is on
       x-audit: rules.rollback
       tags: [policy]
       summary: Return to an earlier version
@@ -2371,12 +2377,13 @@ paths:
     post:
       operationId: changeSettings
       x-roles: [tenant_admin, compliance]
+      x-four-eyes: if `changes.second_person` is on, or the change loosens `four_eyes`, leaves out an active list, or adds, removes or redirects a connector or changes what it is sent
       x-audit: config.activate
       tags: [policy]
       summary: Replace the tenant's settings
       description: |
         The document is YAML or JSON, up to 64 KiB: thresholds as error rates, accepted
-        documents, review policy and branding. `docs/reference/configuration.md` describes it.
+        documents, review policy and branding. `docs/reference/settings.md` describes it.
 
         The new version counts at once on all nodes. If the settings require a second
         person (`changes.second_person`), it waits for approval. If it has mistakes, it is
@@ -2437,6 +2444,7 @@ paths:
     post:
       operationId: undoSettings
       x-roles: [tenant_admin, compliance]
+      x-four-eyes: like a change of the settings
       x-audit: config.rollback
       tags: [policy]
       summary: Return to an earlier version
@@ -3297,6 +3305,7 @@ paths:
     post:
       operationId: changeTrust
       x-roles: [tenant_admin, compliance]
+      x-four-eyes: always
       x-audit: trust.propose
       x-traits: [bulk]
       tags: [policy]
@@ -3412,6 +3421,7 @@ paths:
     put:
       operationId: setRetention
       x-roles: [tenant_admin, compliance]
+      x-four-eyes: when the periods are first set, and whenever one is shortened
       x-audit: config.propose
       x-client: SetRetention
       tags: [retention]
@@ -3814,6 +3824,7 @@ paths:
     post:
       operationId: decideCase
       x-roles: [reviewer, compliance]
+      x-four-eyes: if a reason of the case demands it, such as a face on the blocklist, and to approve a true match
       x-audit: review.decide
       tags: [cases]
       summary: Decide a case that you have claimed
@@ -4038,6 +4049,7 @@ paths:
     post:
       operationId: judgeHit
       x-roles: [compliance]
+      x-four-eyes: to reverse a true match
       x-audit: screening.judge
       x-client: JudgeHit
       tags: [cases]
@@ -4248,6 +4260,7 @@ paths:
     post:
       operationId: activateList
       x-roles: [compliance]
+      x-four-eyes: if the list would lose too many entries, or go back to older content
       x-audit: list.activate
       tags: [screening]
       summary: Put the imported version into force
@@ -4279,6 +4292,7 @@ paths:
     post:
       operationId: undoList
       x-roles: [compliance]
+      x-four-eyes: if the list would lose too many entries, or go back to older content and lose any
       x-audit: list.rollback
       tags: [screening]
       summary: Put the version before back into force

@@ -52,6 +52,12 @@ func (d Definition) Encode() *command.Connector {
 	return &command.Connector{Name: d.Name, Host: d.Host(), UrlSum: sum[:], Fields: slices.Sorted(slices.Values(d.Send))}
 }
 
+// DescribeValues says what a list of connectors may hold, for the manual.
+func DescribeValues() string {
+	return fmt.Sprintf("at most %d, each with `name`, `url`, `timeout_seconds` (1 to %d, default %d) and `send`: some of `%s`",
+		state.MaxConnectors, maxTimeout, defaultTimeout, strings.Join(Fields(), "`, `"))
+}
+
 // nameRule explains ruleset.IsConnectorName. It takes the name and its maximum length.
 const nameRule = "name %.40q must be a lower-case letter followed by such letters, digits or _, at most %d in all"
 

@@ -16,6 +16,10 @@ func (k *Manager) SettingDefaults() (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	return form.defaults()
+}
+
+func (form Form) defaults() (map[string]string, error) {
 	all := map[string]string{}
 	for _, f := range form {
 		in, name := f.Inputs[0], strings.ReplaceAll(f.Path, "/", ".")

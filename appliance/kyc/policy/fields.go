@@ -41,7 +41,7 @@ const (
 	localHelp  = "Choose attended if staff must vouch that the customer was with them."
 )
 
-// NewForm returns a field for every member of Settings. A new setting needs one row here.
+// NewForm returns a field for every member of Settings. A new setting needs one row here, and one in allowedValues.
 func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*command.List) (Form, error) {
 	texts, err := customer.Read()
 	if err != nil {

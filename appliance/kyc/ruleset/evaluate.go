@@ -98,7 +98,8 @@ func (r *Rules) evaluate(ctx context.Context, variables map[string]any) ([]Reaso
 			return nil, context.Cause(ctx)
 		case err != nil && r.readsAbsent(c, err):
 		case err != nil:
-			e := explanation{Reason: "unjudged", Text: "this rule could not be evaluated: " + describeFailure(err), Escalate: c.Escalate}
+			e := unjudgedReason()
+			e.Text, e.Escalate = e.Text+": "+describeFailure(err), c.Escalate
 			reasons = append(reasons, r.newReason(e, c.ID, c.signal, Review))
 		case result == types.True:
 			reasons = append(reasons, r.newReason(c.explanation, c.ID, c.signal, c.Outcome))
@@ -129,7 +130,7 @@ func (r *Rules) newReason(e explanation, rule, signal string, o Outcome) Reason 
 
 // bandReasons returns the reason of the score's band, or nil if the band accepts.
 func (r *Rules) bandReasons(score *float64) []Reason {
-	unavailable := explanation{Reason: "score.unavailable", Text: "there are no measurements to calculate a score from"}
+	unavailable := noScoreReason()
 	if score == nil {
 		return []Reason{r.newReason(unavailable, otherwise, "", Review)}
 	}

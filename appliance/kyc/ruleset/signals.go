@@ -139,8 +139,8 @@ const (
 	MissingSide  Part = "missing" // the side of a card that was not sent
 )
 
-// Signals returns all signals. A new signal needs a line here, a measurement in package measurement, and a
-// rule.
+// Signals returns all signals. A new signal needs a line here and in Meanings, a measurement in package
+// measurement, and a rule.
 func Signals() []Signal {
 	all := []Signal{
 		{Name: MRZ, Label: "Machine-readable zone found", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},

@@ -14,10 +14,27 @@ func (r *Rules) Texts() map[string]string {
 	for _, b := range r.otherwise {
 		say(b.Reason, b.Text)
 	}
-	for code, text := range map[string]string{HitReason: "a screening list could name this person", PEPReason: "possibly a politically exposed person",
-		AdverseMediaReason: "possibly named in adverse media", "connector.failed": "a connector gave a negative answer",
-		"connector.unavailable": "a connector did not answer"} {
-		say(code, text) // these codes need no rule
+	say(HitReason, "a screening list could name this person")
+	for _, e := range implicitReasons() {
+		say(e.Reason, e.Text)
 	}
 	return all
+}
+
+// implicitReasons returns the reasons for alerts and connectors, which need no rule.
+func implicitReasons() []explanation {
+	return []explanation{
+		{Reason: PEPReason, Text: "possibly a politically exposed person", Escalate: true},
+		{Reason: AdverseMediaReason, Text: "possibly named in adverse media", Escalate: true},
+		{Reason: "connector.failed", Text: "a connector gave a negative answer"},
+		{Reason: "connector.unavailable", Text: "a connector did not answer"},
+	}
+}
+
+func unjudgedReason() explanation {
+	return explanation{Reason: "unjudged", Text: "this rule could not be evaluated"}
+}
+
+func noScoreReason() explanation {
+	return explanation{Reason: "score.unavailable", Text: "there are no measurements to calculate a score from"}
 }

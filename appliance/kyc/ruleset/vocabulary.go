@@ -1,7 +1,6 @@
 package ruleset
 
 import (
-	"cmp"
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
@@ -29,17 +28,9 @@ func Terms() []Term {
 
 // SignalTerms returns all signals, including those of the named connectors.
 func SignalTerms(connectors []string) (all []Term) {
-	units := map[string]string{Fact: "1 if passed, 0 if failed", "cosine": "similarity, -1 to 1", "probability": "probability, 0 to 1",
-		"P(live)": "probability of a live person, 0 to 1", "px": "pixels between the eyes", "score": "the detector's score",
-		"": "a measure of picture quality"}
-	meanings := map[string]string{MRZValid: "The check digits of the MRZ are right", Match: "The selfie matches the portrait",
-		PossibleFace: "The selfie is not clearly of another person"}
+	meanings := Meanings()
 	for _, s := range Signals() {
-		label := s.Label
-		if measure, ok := strings.CutPrefix(s.Name, "selfie.quality."); ok {
-			label = "Selfie: " + strings.ReplaceAll(measure, "_", " ")
-		}
-		all = append(all, Term{s.Name, cmp.Or(meanings[s.Name], label), cmp.Or(units[s.Unit], "number of "+s.Unit)})
+		all = append(all, Term{s.Name, meanings[s.Name], describeUnit(s.Unit)})
 	}
 	for _, name := range connectors {
 		all = append(all, Term{ConnectorPrefix + name, "The connector " + name + " lets the customer pass", "as the service answers"})

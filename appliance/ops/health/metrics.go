@@ -81,39 +81,38 @@ type Metrics struct {
 	denied   *prometheus.CounterVec
 	outcomes *prometheus.CounterVec
 	captures *prometheus.CounterVec
-	commits  prometheus.Histogram
+	commits  prometheus.Observer
 	pictures prometheus.Counter
+
+	described []Description
 }
 
 // NewMetrics creates the node's metrics.
 func NewMetrics(version string) *Metrics {
-	m := &Metrics{
-		registry: prometheus.NewRegistry(),
-		requests: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gatehouse_http_requests_total", Help: "Requests answered, by route and status."},
-			[]string{"route", "code"}),
-		seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "gatehouse_http_request_seconds",
-			Help: "Duration of requests, by route.", Buckets: latencyBuckets()}, []string{"route"}),
-		stages: prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "gatehouse_stage_seconds",
-			Help: "Duration of the stages of a verification.", Buckets: latencyBuckets()}, []string{"stage"}),
-		denied: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gatehouse_denied_total", Help: "Rejected requests, by reason."}, []string{"reason"}),
-		outcomes: prometheus.NewCounterVec(prometheus.CounterOpts{Name: outcomesMetric,
-			Help: "Verifications that this node has finished since its start, by tenant and outcome."}, []string{tenantLabel, "outcome"}),
-		captures: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "gatehouse_capture_refused_total",
-			Help: "Requests to the capture page that were refused, by the code that the customer's device got."}, []string{"code"}),
-		commits: prometheus.NewHistogram(prometheus.HistogramOpts{Name: "gatehouse_state_commit_seconds",
-			Help: "Duration of the state's synced commits.", Buckets: latencyBuckets()}),
-		pictures: prometheus.NewCounter(prometheus.CounterOpts{Name: "gatehouse_jobs_picture_bytes",
-			Help: "Size of the pictures of all verifications processed since the start, load tests included."}),
-	}
-	info := prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gatehouse_info", Help: "Version of the program.",
-		ConstLabels: prometheus.Labels{"version": version}}, func() float64 { return 1 })
-	m.registry.MustRegister(m.requests, m.seconds, m.stages, m.denied, m.outcomes, m.captures, m.commits, m.pictures, info, collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	m := &Metrics{registry: prometheus.NewRegistry()}
+	m.requests = m.registerCounters("gatehouse_http_requests_total", "Requests answered, by route and status.", "route", "code")
+	m.seconds = m.registerHistograms("gatehouse_http_request_seconds", "Duration of requests, by route.", "route")
+	m.stages = m.registerHistograms("gatehouse_stage_seconds", "Duration of the stages of a verification.", "stage")
+	m.denied = m.registerCounters("gatehouse_denied_total", "Rejected requests, by reason.", "reason")
+	m.outcomes = m.registerCounters(outcomesMetric, "Verifications that this node has finished since its start, by tenant and outcome.", tenantLabel, "outcome")
+	m.captures = m.registerCounters("gatehouse_capture_refused_total",
+		"Requests to the capture page that were refused, by the code that the customer's device got.", "code")
+	m.commits = m.registerHistograms("gatehouse_state_commit_seconds", "Duration of the state's synced commits.").WithLabelValues()
+	m.pictures = m.registerCounters("gatehouse_jobs_picture_bytes",
+		"Size of the pictures of all verifications processed since the start, load tests included.").WithLabelValues()
+	m.registerGauge("gatehouse_info", "Version of the program.", prometheus.Labels{"version": version}, func() float64 { return 1 })
+	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
 
 // RegisterSources registers the metrics that are read from the node's components on each scrape.
 func (m *Metrics) RegisterSources(s Sources) {
+	m.registerNode(s)
+	m.registerForwarding(s.Forward.Status)
+}
+
+// registerNode registers the metrics that do not depend on the audit sinks.
+func (m *Metrics) registerNode(s Sources) {
 	for _, g := range []struct {
 		name, help string
 		value      func() float64
@@ -122,10 +121,10 @@ func (m *Metrics) RegisterSources(s Sources) {
 		{"gatehouse_jobs_waiting_batch", "Verifications of batch sessions waiting for a worker.", func() float64 { return float64(s.Jobs.Stats().Batch) }},
 		{"gatehouse_jobs_running", "Verifications in progress.", func() float64 { return float64(s.Jobs.Stats().Running) }},
 		{"gatehouse_jobs_service_seconds", "Mean duration of the latest verifications.", func() float64 { return s.Jobs.Stats().Service.Seconds() }},
-		{"gatehouse_raft_last_index", "Last entry of the log.", func() float64 { return float64(s.Node.Status().Index) }},
-		{"gatehouse_raft_applied_index", "Last entry in the state.", func() float64 { return float64(s.Node.Status().Applied) }},
+		{"gatehouse_raft_last_index", "Index of the last entry of the Raft log.", func() float64 { return float64(s.Node.Status().Index) }},
+		{"gatehouse_raft_applied_index", "Index of the last entry applied to the state.", func() float64 { return float64(s.Node.Status().Applied) }},
 		{"gatehouse_raft_snapshot_index", "Last entry covered by the newest snapshot.", func() float64 { return float64(s.Node.Status().SnapshotIndex) }},
-		{"gatehouse_raft_term", "Term.", func() float64 { return float64(s.Node.Status().Term) }},
+		{"gatehouse_raft_term", "Current Raft term.", func() float64 { return float64(s.Node.Status().Term) }},
 		{"gatehouse_raft_leader", "Whether this node is the leader.", func() float64 { return boolToFloat(s.Node.Status().Role == "leader") }},
 		{"gatehouse_state_bytes", "Size of the state's file.", func() float64 { n, _ := s.State.Size(); return float64(n) }},
 		{"gatehouse_state_free_bytes", "Free pages in the state's file.", func() float64 { _, n := s.State.Size(); return float64(n) }},
@@ -153,7 +152,7 @@ func (m *Metrics) RegisterSources(s Sources) {
 		{"gatehouse_host_network_bytes", "Speed of the server's fastest network interface, in bytes per second; 0 if unknown.", networkSpeed},
 		{"gatehouse_disk_full", "Whether new evidence is refused because the disk is full.", func() float64 { return boolToFloat(s.Disk.Full()) }},
 	} {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help}, g.value))
+		m.registerGauge(g.name, g.help, nil, g.value)
 	}
 	m.registerCounter("gatehouse_jobs_done", "Verifications processed since the start.", nil, func() float64 { return float64(s.Jobs.Stats().Done) })
 	m.registerCounter("gatehouse_jobs_measured", "Verifications that ran the models since the start, load tests included.",
@@ -161,11 +160,10 @@ func (m *Metrics) RegisterSources(s Sources) {
 	m.registerCounter("gatehouse_jobs_cpu_seconds", "CPU time of the verifications that ran the models.", nil,
 		func() float64 { return s.Jobs.Stats().CPU.Seconds() })
 	for _, k := range watch.Kinds() {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gatehouse_alarm",
-			Help: "Whether this node has raised the alarm.", ConstLabels: prometheus.Labels{"alarm": string(k)}},
+		m.registerGauge("gatehouse_alarm", "Whether this node has raised the alarm.", prometheus.Labels{"alarm": string(k)},
 			func() float64 {
 				return boolToFloat(slices.ContainsFunc(s.Alarms(), func(a watch.Alarm) bool { return a.Kind == k }))
-			}))
+			})
 	}
 	m.registerAnomalies(s.Anomalies)
 	m.registerCluster(s)
@@ -173,14 +171,8 @@ func (m *Metrics) RegisterSources(s Sources) {
 	m.registerStandbys(s.Backup)
 	m.registerTier(s.Tier)
 	m.registerDevices(s.Devices)
-	m.registerForwarding(s.Forward)
 	m.registerWebhooks(s.Webhooks)
 	m.registerConnectors(s.Connectors)
-}
-
-// registerCounter registers a counter that is read from value.
-func (m *Metrics) registerCounter(name, help string, labels prometheus.Labels, value func() float64) {
-	m.registry.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: name, Help: help, ConstLabels: labels}, value))
 }
 
 // registerCluster registers the metrics of the cluster, as this node sees it.
@@ -226,13 +218,13 @@ func (m *Metrics) registerCluster(s Sources) {
 		{"gatehouse_cluster_advice", "Number of problems that need attention; 'gatehouse cluster status' lists them.",
 			func(o *membership.Overview) float64 { return float64(len(o.Advice)) }},
 	} {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help}, func() float64 {
+		m.registerGauge(g.name, g.help, nil, func() float64 {
 			o, err := s.Members.Overview()
 			if err != nil {
 				return math.NaN()
 			}
 			return g.value(o)
-		}))
+		})
 	}
 	for _, g := range []struct {
 		name, help string
@@ -241,7 +233,7 @@ func (m *Metrics) registerCluster(s Sources) {
 		{"gatehouse_copies_missing", "Pictures missing on this node.", func(s replica.Stats) float64 { return float64(s.Missing) }},
 		{"gatehouse_copies_lost", "Pictures of which no node has an intact copy.", func(s replica.Stats) float64 { return float64(s.Lost) }},
 	} {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help}, func() float64 { return g.value(s.Copies.Stats()) }))
+		m.registerGauge(g.name, g.help, nil, func() float64 { return g.value(s.Copies.Stats()) })
 	}
 	m.registerCounter("gatehouse_copies_healed", "Pictures fetched from another node since the start.", nil,
 		func() float64 { return float64(s.Copies.Stats().Healed) })
@@ -283,13 +275,13 @@ func (m *Metrics) registerDevices(read func() []onnx.DeviceStatus) {
 			{"gatehouse_device_memory_total_bytes", "Total GPU memory.", func(_ onnx.DeviceStatus, h onnx.Health) float64 { return float64(h.Memory) }},
 			{"gatehouse_device_celsius", "GPU temperature.", func(_ onnx.DeviceStatus, h onnx.Health) float64 { return float64(h.Degrees) }},
 		} {
-			m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help, ConstLabels: labels}, func() float64 {
+			m.registerGauge(g.name, g.help, labels, func() float64 {
 				d, h := read()[i], onnx.Health{}
 				if d.Health != nil {
 					h = *d.Health
 				}
 				return g.value(d, h)
-			}))
+			})
 		}
 	}
 }
@@ -320,18 +312,18 @@ func (m *Metrics) registerBackup(a *archiver.Archiver) {
 		{"gatehouse_backup_drilled_seconds", "When a drill last succeeded, in Unix time; 0 if none has.",
 			func(s archiver.Status) float64 { return unix(s.Drilled) }},
 	} {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help},
-			func() float64 { return g.value(a.Status().Worst()) }))
+		m.registerGauge(g.name, g.help, nil,
+			func() float64 { return g.value(a.Status().Worst()) })
 	}
 }
 
 // registerForwarding registers the audit forwarding metrics of each sink. There are few sinks, and the set is
 // fixed at startup.
-func (m *Metrics) registerForwarding(f *forwarding.Forwarder) {
-	for i, sink := range f.Status() {
+func (m *Metrics) registerForwarding(read func() []forwarding.SinkStatus) {
+	for i, sink := range read() {
 		labels := prometheus.Labels{"sink": sink.Name}
 		m.registerCounter("gatehouse_forward_sent", "Audit events confirmed by a sink since the start.", labels,
-			func() float64 { return float64(f.Status()[i].Sent) })
+			func() float64 { return float64(read()[i].Sent) })
 		for _, g := range []struct {
 			name, help string
 			value      func(forwarding.SinkStatus) float64
@@ -341,8 +333,8 @@ func (m *Metrics) registerForwarding(f *forwarding.Forwarder) {
 				func(s forwarding.SinkStatus) float64 { return s.LagSeconds }},
 			{"gatehouse_forward_alarm", "Whether a sink has been behind for too long.", func(s forwarding.SinkStatus) float64 { return boolToFloat(s.Alarm) }},
 		} {
-			m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help, ConstLabels: labels},
-				func() float64 { return g.value(f.Status()[i]) }))
+			m.registerGauge(g.name, g.help, labels,
+				func() float64 { return g.value(read()[i]) })
 		}
 	}
 }
@@ -370,7 +362,7 @@ func (m *Metrics) registerWebhooks(n *webhook.Notifier) {
 		{"gatehouse_webhooks_undelivered", "Notifications that were abandoned and can be sent again.",
 			func(s webhook.Status) float64 { return float64(s.GivenUp) }},
 	} {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: g.name, Help: g.help}, read(g.value)))
+		m.registerGauge(g.name, g.help, nil, read(g.value))
 	}
 	m.registerCounter("gatehouse_webhooks_dropped", "Notifications that were deleted because a webhook had too many.",
 		nil, read(func(s webhook.Status) float64 { return float64(s.Dropped) }))
@@ -382,8 +374,8 @@ func (m *Metrics) registerWebhooks(n *webhook.Notifier) {
 
 // registerConnectors registers the metrics of this node's requests to connectors, summed over all tenants.
 func (m *Metrics) registerConnectors(s *connector.Service) {
-	m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "gatehouse_connectors_failing",
-		Help: "Connectors that gave no answer for this node's last three verifications."}, func() float64 { return float64(s.Health().Failing) }))
+	m.registerGauge("gatehouse_connectors_failing", "Connectors that gave no answer for this node's last three verifications.", nil,
+		func() float64 { return float64(s.Health().Failing) })
 	m.registerCounter("gatehouse_connectors_answered", "Queries that a connector answered since the start.", nil,
 		func() float64 { return float64(s.Health().Answered) })
 	m.registerCounter("gatehouse_connectors_failed", "Queries that a connector did not answer in three tries, since the start.", nil,

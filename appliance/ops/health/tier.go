@@ -1,18 +1,14 @@
 package health
 
-import (
-	"github.com/prometheus/client_golang/prometheus"
-
-	"gatehouse/appliance/ops/tier"
-)
+import "gatehouse/appliance/ops/tier"
 
 // registerTier registers the storage tier's gauges. They are 0 while the state is unreadable, which the node reports elsewhere.
 func (m *Metrics) registerTier(t *tier.Service) {
 	gauge := func(name, help string, value func(tier.Status) float64) {
-		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, func() float64 {
+		m.registerGauge(name, help, nil, func() float64 {
 			s, _ := t.Status()
 			return value(s)
-		}))
+		})
 	}
 	gauge("gatehouse_tier_enabled", "Whether old pictures move to a storage tier.", func(s tier.Status) float64 { return boolToFloat(s.Enabled) })
 	gauge("gatehouse_tier_after_seconds", "How long after the end of its session a picture moves.",

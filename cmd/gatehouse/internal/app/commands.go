@@ -21,6 +21,15 @@ type group struct {
 	commands []cli.Command
 }
 
+// Groups yields the title and the commands of each group, for the manual.
+func Groups(yield func(string, []cli.Command) bool) {
+	for _, g := range new(app).groups() {
+		if !yield(g.title, g.commands) {
+			return
+		}
+	}
+}
+
 func (a *app) groups() []group {
 	return []group{
 		{"On this machine", slices.Concat([]cli.Command{local.VerifyCommand()}, local.FaceCommands(),

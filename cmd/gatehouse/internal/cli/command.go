@@ -8,11 +8,11 @@ import (
 	"io/fs"
 )
 
-// Exit codes, as documented in the manual.
+// Exit codes. The manual's table is generated from their comments.
 const (
-	ExitDone        = 0 // also when the decision is "rejected"
-	ExitFailure     = 1
-	ExitUsage       = 2
+	ExitDone        = 0 // done, whatever the decision
+	ExitFailure     = 1 // failure
+	ExitUsage       = 2 // wrong usage, or a mistake in the configuration file
 	ExitRefused     = 3 // an input was refused
 	ExitDenied      = 4 // not allowed, or not signed in
 	ExitUnavailable = 5 // the node cannot be reached, is sealed or is too busy

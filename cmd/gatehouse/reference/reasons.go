@@ -1,0 +1,122 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/ruleset/customer"
+)
+
+func writeReasons(p *page) error {
+	rules, err := ruleset.Default()
+	if err != nil {
+		return err
+	}
+	texts, err := customer.Read()
+	if err != nil {
+		return err
+	}
+	english := texts.English()
+	p.text(`# Reason codes
+
+A decision that is not an approval has one or more reasons. Programs can rely on the codes; the texts may change. The class of a
+reason says what happens next, and gives the customer's text if the reason has none of its own. No text tells a customer of a suspicion.`)
+	p.table("class", "what happens", "text for the customer")
+	for _, c := range [][2]string{{string(ruleset.Retake), "The customer takes the picture again. If no tries are left, a reviewer decides."},
+		{string(ruleset.NeedsReview), "A reviewer decides."}, {string(ruleset.Reject), "The session is rejected."}} {
+		p.row(code(c[0]), c[1], english.Text("", c[0]))
+	}
+	p.text(`The texts for customers exist in ` + code(texts.Tags()...) + `. The [settings](settings.md) can replace them, and can change
+the priority of a case, which runs from P1 (the most urgent) to P` + strconv.Itoa(ruleset.Priorities) + `.
+
+## Reasons of the default rules`)
+	defaults := rules.Describe()
+	writeRules(p, rules, english, defaults)
+
+	required, supplied := rules.DescribeMandatory()
+	p.text(`## Reasons of the mandatory rules
+
+Every [rule set](configuration.md#rule-set) must enforce these rules. Their own reasons appear only if the set has not given one that covers them.`)
+	writeRules(p, rules, english, required)
+	var shared []string
+	supplied = slices.DeleteFunc(supplied, func(s ruleset.Description) bool {
+		isShared := slices.ContainsFunc(defaults, func(d ruleset.Description) bool { return d.Code == s.Code })
+		if isShared {
+			shared = append(shared, s.Code)
+		}
+		return isShared
+	})
+	slices.Sort(shared)
+	p.text("These reasons of the default rules also apply to a set that has no rule for them: " + code(slices.Compact(shared)...) + `.
+
+## Reasons that need no rule
+
+An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›.`)
+	writeRules(p, rules, english, append(supplied, rules.DescribeImplicit()...))
+
+	p.text("## Refused pictures")
+	p.table("code", "text for the customer")
+	for _, c := range english.Codes() {
+		if strings.HasPrefix(c, "picture_") {
+			p.row(code(c), english.Text(c, ""))
+		}
+	}
+	p.text("## Reviewers' reasons")
+	p.table("reason", "decision", "meaning")
+	for _, r := range review.Reasons() {
+		p.row(code(r.Code), r.Outcome, plain(r.Text))
+	}
+	writeProblems(p)
+	return nil
+}
+
+// writeRules lists each reason once, with the conditions of all rules that give it.
+func writeRules(p *page, rules *ruleset.Rules, english customer.Language, all []ruleset.Description) {
+	p.table("reason", "class", "case", "condition (rule)", "own text for the customer")
+	slices.SortStableFunc(all, func(a, b ruleset.Description) int { return cmp.Compare(a.Code, b.Code) })
+	var conditions []string
+	for i, r := range all {
+		condition := plain(strings.ToUpper(r.Text[:1]) + r.Text[1:])
+		if r.Rule != "" {
+			condition += " (" + code(r.Rule) + ")"
+		}
+		conditions = append(conditions, condition+".")
+		if i+1 == len(all) || all[i+1].Code != r.Code || all[i+1].Class != r.Class {
+			p.row(code(r.Code), code(string(r.Class)), describeCase(rules, r.Reason), strings.Join(conditions, " "), plain(english.Text(r.Code, "")))
+			conditions = nil
+		}
+	}
+}
+
+func describeCase(rules *ruleset.Rules, r ruleset.Reason) string {
+	if r.Outcome == ruleset.Rejected {
+		return ""
+	}
+	// A hit sets the triage whatever the reason's code is.
+	r.Code = cmp.Or(map[string]string{"duty.blocklist": "blocklist.face", "duty.screening": ruleset.HitReason}[r.Code], r.Code)
+	t := rules.Triage(r)
+	text := fmt.Sprintf("P%d", t.Priority)
+	if t.Escalate {
+		text += ", compliance"
+	}
+	if t.Second {
+		text += ", four eyes"
+	}
+	return text
+}
+
+func writeProblems(p *page) {
+	p.text("## API errors\n\nAn error is a problem document (RFC 9457). Its ‹type› ends in one of these codes.")
+	p.table("code", "status", "meaning", "what to do")
+	kinds := problem.Kinds()
+	slices.SortFunc(kinds, func(a, b problem.Kind) int { return cmp.Or(cmp.Compare(a.Status(), b.Status()), cmp.Compare(a, b)) })
+	for _, k := range kinds {
+		p.row(code(string(k)), strconv.Itoa(k.Status()), plain(k.Title()), plain((&problem.Problem{Kind: k}).Advice()))
+	}
+}
