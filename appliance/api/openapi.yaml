@@ -3715,7 +3715,7 @@ paths:
       operationId: listCases
       x-roles: [reviewer, compliance]
       tags: [cases]
-      summary: Open cases of a desk, the most urgent first
+      summary: Open cases of a queue, the most urgent first
       description: |
         Every session in review has a case, which a person claims and decides. The cases of
         the desk `compliance` require that role. The answer contains no notes.

@@ -95,7 +95,7 @@ type ServerInterface interface {
 	// GetCapturePins The keys that an app can pin for this node's capture listener
 	// (GET /v1/capture-pins)
 	GetCapturePins(w http.ResponseWriter, r *http.Request)
-	// ListCases Open cases of a desk, the most urgent first
+	// ListCases Open cases of a queue, the most urgent first
 	// (GET /v1/cases)
 	ListCases(w http.ResponseWriter, r *http.Request, params ListCasesParams)
 	// ClaimNextCase Claim the most urgent case that nobody is working on

@@ -26,7 +26,8 @@ func writeReasons(p *page) error {
 	p.text(`# Reason codes
 
 A decision that is not an approval has one or more reasons. Programs can rely on the codes; the texts may change. The class of a
-reason says what happens next, and gives the customer's text if the reason has none of its own. No text tells a customer of a suspicion.`)
+reason says what happens next, and gives the customer's text if the reason has none of its own. No text tells a customer of a suspicion.
+Branch staff see one reason, ‹withheld›, in place of all that come from [hidden signals](signals.md).`)
 	p.table("class", "what happens", "text for the customer")
 	for _, c := range [][2]string{{string(ruleset.Retake), "The customer takes the picture again. If no tries are left, a reviewer decides."},
 		{string(ruleset.NeedsReview), "A reviewer decides."}, {string(ruleset.Reject), "The session is rejected."}} {
