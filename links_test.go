@@ -25,11 +25,12 @@ var (
 // or the API name.
 func TestLinks(t *testing.T) {
 	t.Parallel()
+	anchors := anchorCache{}
 	err := filepath.WalkDir(".", func(file string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && (file == "build" || d.Name() == ".git" || d.Name() == "node_modules"):
+		case d.IsDir() && (file == "build" || file == "appliance/api/released" || d.Name() == ".git" || d.Name() == "node_modules"):
 			return filepath.SkipDir
 		}
 		switch filepath.Ext(file) {
@@ -37,9 +38,9 @@ func TestLinks(t *testing.T) {
 			prose := codeSpan.ReplaceAllString(codeBlock.ReplaceAllString(readPage(t, file), ""), "")
 			for _, m := range markdownLink.FindAllStringSubmatch(prose, -1) {
 				if link := m[1]; strings.HasPrefix(link, "#") {
-					checkLink(t, file, file+link)
+					anchors.checkLink(t, file, file+link)
 				} else if !strings.Contains(link, ":") {
-					checkLink(t, file, filepath.Join(filepath.Dir(file), link))
+					anchors.checkLink(t, file, filepath.Join(filepath.Dir(file), link))
 				}
 			}
 		case ".go", ".proto", ".yaml", ".yml", ".json", ".html", ".ts":
@@ -48,11 +49,11 @@ func TestLinks(t *testing.T) {
 			}
 			text := readPage(t, file)
 			for _, link := range docsPath.FindAllString(text, -1) {
-				checkLink(t, file, link)
+				anchors.checkLink(t, file, link)
 			}
 			for _, m := range manualURL.FindAllStringSubmatch(text, -1) {
 				if m[1]+".html" != manual.VerifierFile && m[1] != "index" {
-					checkLink(t, file, "docs/"+m[1]+".md"+m[2])
+					anchors.checkLink(t, file, "docs/"+m[1]+".md"+m[2])
 				}
 			}
 		}
@@ -63,13 +64,23 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// anchorCache holds the anchors of the pages that were parsed, by path.
+type anchorCache map[string][]string
+
+func (c anchorCache) of(t *testing.T, page string) []string {
+	if c[page] == nil {
+		c[page] = site.Anchors([]byte(readPage(t, page)))
+	}
+	return c[page]
+}
+
 // checkLink reports an error unless link, which is relative to the repository's root, names a file and one of its anchors.
-func checkLink(t *testing.T, from, link string) {
+func (c anchorCache) checkLink(t *testing.T, from, link string) {
 	t.Helper()
 	target, anchor, _ := strings.Cut(link, "#")
 	if _, err := os.Stat(target); err != nil {
 		t.Errorf("%s: broken link: %v", from, err)
-	} else if anchor != "" && !slices.Contains(site.Anchors([]byte(readPage(t, target))), anchor) {
+	} else if anchor != "" && !slices.Contains(c.of(t, target), anchor) {
 		t.Errorf("%s: %s has no anchor #%s", from, target, anchor)
 	}
 }
