@@ -31,7 +31,7 @@ func helpFor(path string) string {
 		{"/console/rescreening", "docs/compliance/screening/rescreening.md#after-an-upgrade"},
 		{blocklistPath, "docs/compliance/console.md#the-blocklist"},
 		{"/console/retention", "docs/compliance/retention.md"},
-		{"/console/audit", "docs/reference/audit-events.md"},
+		{"/console/audit", "docs/compliance/console.md#the-audit-log"},
 		{trustPath, "docs/operations/trust-store.md"},
 		{"/console/rules", "docs/compliance/rules.md"},
 		{"/console/settings", "docs/compliance/rules.md#in-the-console"},
