@@ -145,7 +145,7 @@ func (b *book) find(name string) (*manual.Page, error) {
 		}
 		return nil, fmt.Errorf("%w: %q names several pages; choose %s", cli.ErrUsage, name, strings.Join(paths, " or "))
 	}
-	return nil, fmt.Errorf("%w: the manual has no text page %.80q; 'gatehouse manual' lists them, and --out writes the other files too", cli.ErrUsage, name)
+	return nil, fmt.Errorf("%w: the manual has no Markdown page %.80q; without an argument, the command lists the pages", cli.ErrUsage, name)
 }
 
 // markup matches code, which must stay as it is, and what a terminal cannot follow: links, anchors and comments.
