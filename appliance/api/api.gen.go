@@ -3814,6 +3814,9 @@ type ScreeningList struct {
 	// Repeat Comparison of all customers with what was new when a version came into force
 	Repeat *ScreeningRepeat `json:"repeat,omitempty"`
 
+	// Salt With it, an auditor matches the file of a list of your own to its hash in the audit log; only for one list
+	Salt *string `json:"salt,omitempty"`
+
 	// Undo An undo that one person has proposed. It takes effect when another person sends the same request. It lapses after 24 hours.
 	Undo *ListUndo `json:"undo,omitempty"`
 

@@ -6924,6 +6924,7 @@ components:
         waiting: {$ref: "#/components/schemas/ListVersion"}
         before: {$ref: "#/components/schemas/ListVersion"}
         undo: {$ref: "#/components/schemas/ListUndo"}
+        salt: {type: string, description: "With it, an auditor matches the file of a list of your own to its hash in the audit log; only for one list"}
         left_out: {type: boolean, description: "True if a version is in force and nobody is compared with it, because the settings leave it out"}
         changes: {type: array, items: {$ref: "#/components/schemas/ListChange"}, description: "What the waiting version would change, at most 200 entries; only for one list"}
         forecast: {$ref: "#/components/schemas/ListForecast"}

@@ -238,9 +238,7 @@ func (r *Run) event(reason string, lists []screening.Source, rows int) *command.
 	e := proposal.Event(r.caller, audit.ScreeningFile, "request", r.caller.Request)
 	e.Reason, e.Models = reason, []string{"matcher@" + match.Version}
 	e.Facts = map[string]string{"rows": strconv.Itoa(rows), "monitor": strconv.FormatBool(r.options.Monitor)}
-	for _, l := range lists {
-		e.Facts["list_"+l.List] = l.Version
-	}
+	r.s.screening.IdentifyLists(e, lists)
 	return e
 }
 

@@ -60,6 +60,9 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 		}
 	}
 	made := make(audit.DecisionMake)
+	if err := p.policies.IdentifyRules(made, by.Rules); err != nil {
+		return nil, err
+	}
 	made.PolicyVersion, made.Models = r.Rules, models
 	made.Facts["outcome"] = came
 	if rules := records.Outcome(r.Decision); rules != came { // a reviewer requested the pictures, and decides
@@ -99,7 +102,7 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 	if r.Screening != nil {
 		screened := make(audit.ScreeningPerform)
 		addSignalFacts(screened, r.Signals)
-		entries := r.Screening.AddToEvent(screened)
+		entries := p.screening.AddToEvent(screened, r.Screening)
 		name := audit.Opening{Field: "name", Value: slices.Concat(r.Screening.Names, []string{""})[0]}
 		if err := p.store.AddCommitments(screened, u, row.Tenant, entries, name); err != nil {
 			return nil, err

@@ -290,7 +290,9 @@ func (k *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	e := activationEvent(c, kind)
 	e.Facts = map[string]string{"changes": strconv.Itoa(len(d.Changes)), "sha256": fmt.Sprintf("%x", d.sum)}
 	if kind == state.Rules {
-		e.PolicyVersion = d.Rules.Version()
+		if err := k.IdentifyRules(e, d.Rules); err != nil {
+			return nil, err
+		}
 	}
 	s, err := k.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {
@@ -315,7 +317,7 @@ func (k *Manager) Restore(ctx context.Context, c access.Caller, kind string, n *
 		if err := k.checkStoredConnectors(c, kind, *n, idem); err != nil {
 			return nil, err
 		}
-		if e.PolicyVersion, err = k.policyVersion(c.Tenant, kind, *n); err != nil {
+		if err := k.identifyStored(e, c.Tenant, kind, *n); err != nil {
 			return nil, err
 		}
 	}
@@ -333,19 +335,6 @@ func (k *Manager) activeVersion(ctx context.Context, tenant, kind string) (s *co
 	}
 	err = k.State.View(func(v *state.View) (err error) { s, err = v.PolicyStatus(tenant, kind); return err })
 	return s, err
-}
-
-// policyVersion returns the policy_version that decisions by version n of the rules will carry,
-// or "" for settings. It is not stored, because it covers the built-in rules of the running release.
-func (k *Manager) policyVersion(tenant, kind string, n uint64) (string, error) {
-	if kind != state.Rules {
-		return "", nil
-	}
-	rules, err := k.loadRules(tenant, n)
-	if err != nil {
-		return "", err
-	}
-	return rules.Version(), nil
 }
 
 func (k *Manager) proposeChange(ctx context.Context, c access.Caller, p *command.ChangePolicy, seen *uint64, idem *proposal.Idempotency,
@@ -371,7 +360,7 @@ func (k *Manager) ResolveChange(ctx context.Context, c access.Caller, kind strin
 		if err := k.checkStoredConnectors(c, kind, w.Number, idem); err != nil {
 			return nil, err
 		}
-		if e.PolicyVersion, err = k.policyVersion(c.Tenant, kind, w.Number); err != nil {
+		if err := k.identifyStored(e, c.Tenant, kind, w.Number); err != nil {
 			return nil, err
 		}
 	}

@@ -100,7 +100,7 @@ func (s *Service) identityCommand(ctx context.Context, c access.Caller, row *com
 		}
 		screened := proposal.Event(c, audit.ScreeningPerform, "session", row.Session)
 		screened.Subject, screened.Facts = row.Subject, map[string]string{"case": state.CaseID(row.Session)}
-		if err := s.store.AddCommitments(screened, u, row.Tenant, found.AddToEvent(screened), name); err != nil {
+		if err := s.store.AddCommitments(screened, u, row.Tenant, s.screening.AddToEvent(screened, found), name); err != nil {
 			return nil, nil, err
 		}
 		events = append(events, screened)

@@ -25,6 +25,7 @@ const defaultName = "default"
 // Rules is a compiled rule set. It is safe for concurrent use.
 type Rules struct {
 	id         RuleSet
+	sources    map[string]string // see SourceHashes
 	rules      []compiledRule
 	mandatory  []compiledRule
 	supplied   []compiledRule // mandatory rules that are applied on the set's behalf
@@ -94,6 +95,7 @@ func compileSet(document []byte) (*Rules, *strictyaml.Document, error) {
 	}
 	hash := sha256.Sum256(canonical)
 	r.id, r.examples, r.without = RuleSet{s.Name, s.Version, hex.EncodeToString(hash[:])}, s.Cases, s.Without
+	r.sources = hashSources(document, s.Extends == defaultName)
 	spent, wrong := uint64(0), ErrCost
 	if d.Err() != nil {
 		wrong = ErrRules

@@ -12,11 +12,8 @@ import (
 // AddToEvent records the lists and hits of a screening in its audit event. An entry's ID leads to a name, so
 // an event about a subject omits it. Instead, the caller commits to the returned IDs under the subject's key,
 // and erasure destroys them.
-func (r *Result) AddToEvent(e *command.Event) (entries audit.Opening) {
+func (s *Service) AddToEvent(e *command.Event, r *Result) (entries audit.Opening) {
 	var ids []string
-	for _, l := range r.Lists {
-		e.Facts["list_"+l.List] = l.Version
-	}
 	e.Facts["hits"] = strconv.Itoa(len(r.Hits))
 	for i, h := range r.Hits {
 		entry := h.Entry
@@ -32,5 +29,6 @@ func (r *Result) AddToEvent(e *command.Event) (entries audit.Opening) {
 	if len(r.Hits) > 0 {
 		e.Models = []string{"matcher@" + r.Hits[0].Matcher}
 	}
+	s.IdentifyLists(e, r.Lists)
 	return audit.Opening{Field: "entries", Value: strings.Join(ids, "\n")}
 }

@@ -44,7 +44,7 @@ func (s *Service) SealNewAlerts(c access.Caller, u *keys.Subject, subject, sessi
 		}
 		e := proposal.Event(c, audit.ScreeningPerform, "session", session)
 		e.Subject, e.Facts = subject, map[string]string{}
-		entries := (&Result{Lists: []Source{{List: h.List, Version: h.Version}}, Hits: []Hit{h}}).AddToEvent(e)
+		entries := s.AddToEvent(e, &Result{Lists: []Source{{List: h.List, Version: h.Version}}, Hits: []Hit{h}})
 		if err := s.AddCommitments(e, u, c.Tenant, entries); err != nil {
 			return nil, err
 		}

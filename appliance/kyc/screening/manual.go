@@ -114,7 +114,7 @@ func (s *Service) ScreenName(ctx context.Context, c access.Caller, q NameRequest
 	if q.Threshold != nil {
 		e.Facts["threshold"] = strconv.FormatFloat(*q.Threshold, 'f', -1, 64)
 	}
-	r.AddToEvent(e)
+	s.AddToEvent(e, r)
 	asked := audit.Opening{Field: "name", Value: q.Name}
 	if len(query.Names) == 0 {
 		asked = audit.Opening{Field: "documents", Value: strings.Join(q.Documents, "\n")}

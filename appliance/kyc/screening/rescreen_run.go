@@ -137,7 +137,7 @@ func (r *rescreenRun) recordHits(ctx context.Context, hits []customerHit) error 
 func (s *Service) hitEvent(c access.Caller, f *customerHit) (*command.Event, error) {
 	e := proposal.Event(c, audit.ScreeningPerform, "session", f.session)
 	e.Subject, e.Facts = f.subject, map[string]string{}
-	entries := (&Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}}).AddToEvent(e)
+	entries := s.AddToEvent(e, &Result{Lists: []Source{{List: f.hit.List, Version: f.hit.Version}}, Hits: []Hit{f.hit}})
 	return e, s.AddCommitments(e, f.key, c.Tenant, entries)
 }
 
@@ -186,6 +186,7 @@ func (r *rescreenRun) finish(ctx context.Context) error {
 	e := proposal.Event(r.caller, audit.ScreeningRepeat, "list", r.list.Name)
 	e.Facts = map[string]string{"version": r.list.Repeat.Version, "compared": strconv.FormatUint(r.list.Repeat.Compared+r.compared+r.pending, 10),
 		"hits": strconv.Itoa(r.raised), "withdrawn": strconv.Itoa(r.withdrawn)}
+	r.s.addContent(e, "content", r.list.Repeat.Version)
 	if r.unnamed > 0 {
 		e.Facts["unnamed"] = strconv.Itoa(r.unnamed)
 	}

@@ -71,6 +71,7 @@ type Service struct {
 	stalls    rescreenFailures
 	full      fullRescreenings
 	fileGaps  sync.Map // the results of checkFileSet, by version
+	contents  sync.Map // the content hash of each version that this node has read, by version
 	forecasts forecastCache
 	sampling  sync.Mutex // serialises forecasts, because each builds an index
 }
@@ -168,6 +169,9 @@ func (s *Service) loadList(tenant, name string) (l *command.List, err error) {
 func (s *Service) readVersion(ctx context.Context, tenant string, v *command.ListVersion) (*list.List, error) {
 	files, err := s.storedFiles(tenant, v)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.hashStored(ctx, tenant, v, files); err != nil {
 		return nil, err
 	}
 	if !v.Tidied {

@@ -179,6 +179,9 @@ func (d *Upload) Import(ctx context.Context, name string, sums [][sha256.Size]by
 	if err := d.fillStats(l, before); err != nil {
 		return nil, err
 	}
+	if err := s.keepContent(d.tenant, v, d.sums); err != nil {
+		return nil, err
+	}
 	a, err := s.Propose(ctx, d.caller, command.Type_IMPORT_LIST, p, idem, d.importEvent(name, before))
 	if err != nil {
 		var refused *problem.Problem
@@ -255,6 +258,7 @@ func (d *Upload) importEvent(name string, before *loadedVersion) *command.Event 
 	if before != nil && slices.Equal(before.version.Sum, v.Sum) {
 		e.Facts["confirms"] = "true"
 	}
+	d.s.addContent(e, "content", v.Id)
 	if v.Format != string(list.Own) { // a short own list could be guessed from its hash
 		for i, f := range v.Files {
 			e.Facts["file_"+strconv.Itoa(i+1)] = f.Name + " sha256:" + hex.EncodeToString(d.sums[i][:])

@@ -100,6 +100,11 @@ func (s *Server) GetList(w http.ResponseWriter, r *http.Request, name string) {
 			return err
 		}
 		out := s.listResponse(r.Context(), l)
+		salt, err := s.Screening.Salt(l)
+		if err != nil {
+			return err
+		}
+		out.Salt = ptrOrNil(salt)
 		if l.Waiting == nil {
 			return writeJSON(w, http.StatusOK, out)
 		}

@@ -304,6 +304,9 @@ func describeList(l *api.ScreeningList) string {
 		}
 		cli.WriteField(&w, "customers", text)
 	}
+	if l.Salt != nil {
+		cli.WriteField(&w, "audit salt", *l.Salt)
+	}
 	if v := l.Waiting; v != nil {
 		cli.WriteField(&w, "waiting", describeVersion(v))
 		writeListWarnings(&w, v)

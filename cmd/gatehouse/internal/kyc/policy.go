@@ -47,6 +47,7 @@ Example:
 	}
 	return []cli.Command{
 		showPolicyCommand(client.Rules, "print the decision rules"),
+		builtinRulesCommand(),
 		checks("rules test", "check a rule set and run its test cases", `
 Checks the whole file and prints every mistake with its line. Runs the test cases in it,
 and checks that the file includes the mandatory rules. Then prints what differs
