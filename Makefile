@@ -157,6 +157,7 @@ generate:
 	go run $(ESBUILD) cmd/generate/manual/site/search.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=cmd/generate/manual/site/search.js
 	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
+	go run $(ESBUILD) ui/verifier/script/page.ts ui/verifier/script/worker.ts --bundle --format=iife --target=es2022 --log-level=warning --outdir=ui/verifier
 	go run $(ESBUILD) appliance/web/capture/journey/camera.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=appliance/web/capture/journey/camera.js
 	@$(MAKE) --no-print-directory -s references
 
@@ -169,10 +170,12 @@ GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base
 GENERATED += appliance/web/capture/journey/camera.js
 GENERATED += cmd/generate/manual/site/search.js
 GENERATED += $(patsubst %,docs/reference/%.md,commands roles signals reason-codes settings metrics)
+GENERATED += ui/verifier/page.js ui/verifier/worker.js
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
 	go vet ./...
+	GOOS=js GOARCH=wasm CGO_ENABLED=0 go vet ./cmd/verifier
 	go run $(STATICCHECK) ./...
 	@sh cmd/lint/scripts.sh
 	@before=$$(sha256sum $(GENERATED)); $(MAKE) --no-print-directory -s generate; \
@@ -290,6 +293,7 @@ chaos-backup: assets
 # Runs all cases of the tests that 'make test' only samples (enginetest.Sweep).
 chaos-sweeps: assets
 	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run '^(TestReadsHundredSpecimens|TestCutOffOnTheRight|TestTwoHundredEngines|TestManyVerifications|TestVerificationsLeakNothing|TestCopies|TestHiddenCharacters)$$' ./engine ./engine/document ./appliance/kyc/measurement
+	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run TestPageAgreesWithCommand ./cmd/gatehouse/internal/audit
 
 # Takes a simulated customer through the capture page in Chromium and Firefox, at desktop and phone
 # size. The challenge must pass in real time, so the machine should be idle.

@@ -1,3 +1,5 @@
+//go:build !js
+
 package disk
 
 import (
@@ -5,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 
 	"golang.org/x/sys/unix"
 )
@@ -104,3 +107,30 @@ func (s *DirectWriter) Sync() error {
 
 // Close closes the file. Without a previous Sync, the file is incomplete.
 func (s *DirectWriter) Close() error { return s.file.Close() }
+
+// CopyFile durably copies a file to a path that must not exist. If the copy fails, it is removed.
+func CopyFile(from, to string, perm os.FileMode) (err error) {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, perm)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, os.Remove(to))
+		}
+	}()
+	stream := NewDirectWriter(out)
+	_, err = io.Copy(stream, in)
+	if err == nil {
+		err = stream.Sync()
+	}
+	if err = errors.Join(err, stream.Close()); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(to))
+}

@@ -1,9 +1,7 @@
 package disk
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 )
@@ -80,31 +78,4 @@ func MkdirAll(dir string) error {
 		return err
 	}
 	return SyncDir(parent)
-}
-
-// CopyFile durably copies a file to a path that must not exist. If the copy fails, it is removed.
-func CopyFile(from, to string, perm os.FileMode) (err error) {
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer in.Close()
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, perm)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.Remove(to))
-		}
-	}()
-	stream := NewDirectWriter(out)
-	_, err = io.Copy(stream, in)
-	if err == nil {
-		err = stream.Sync()
-	}
-	if err = errors.Join(err, stream.Close()); err != nil {
-		return err
-	}
-	return SyncDir(filepath.Dir(to))
 }

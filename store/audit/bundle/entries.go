@@ -89,6 +89,9 @@ func (c *verifier) checkLeaf(seq int64, b []byte) {
 	}
 	c.checkTime(seq, l)
 	c.v.countDecision(l)
+	if c.observe != nil {
+		c.observe(l)
+	}
 	if c.m.Challenge != nil && seq == *c.m.Challenge && recordsNonce(l, c.m.Nonce) {
 		c.fresh = true
 	}

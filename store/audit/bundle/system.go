@@ -53,6 +53,7 @@ func (c *verifier) checkAnchors(r io.Reader) error {
 			return err
 		}
 		c.checkAnchor(a)
+		c.v.Anchors++
 	}
 	if c.anchors.invalid {
 		return nil

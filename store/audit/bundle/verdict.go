@@ -43,6 +43,9 @@ type Verdict struct {
 	Root      tlog.Hash                 `json:"root,omitzero"`
 	End       *trust.VerifiedCheckpoint `json:"end,omitempty"`
 	SystemEnd *trust.VerifiedCheckpoint `json:"system_end,omitempty"`
+	// Start is set in a good verdict, unless the range begins at 0.
+	Start   *trust.VerifiedCheckpoint `json:"-"`
+	Anchors int                       `json:"-"` // number of anchors read
 
 	Leaves    int64      `json:"leaves"` // number of leaves read
 	FirstTime audit.Time `json:"first_time,omitzero"`

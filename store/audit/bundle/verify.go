@@ -32,6 +32,9 @@ type Options struct {
 	// Opened is called for each disclosed value that opens its commitment. The values are valid only if the
 	// verdict is good.
 	Opened func(seq int64, o audit.Opening)
+	// Observe is called once with the range that the manifest states, and returns a function that receives each
+	// leaf. The leaves are valid only if the verdict is good.
+	Observe func(origin string, from, to int64) func(*audit.Leaf)
 
 	Now            time.Time     // required
 	ClockTolerance time.Duration // 0 means five minutes
@@ -43,6 +46,8 @@ type verifier struct {
 	o Options
 	v Verdict
 	m *manifest
+
+	observe func(*audit.Leaf) // nil unless Options.Observe is set
 
 	findingStep step // step of v.Finding
 
@@ -87,6 +92,9 @@ func Verify(ctx context.Context, r io.Reader, o Options) (*Verdict, error) {
 	}
 	if c.v.Finding == nil {
 		c.v.Good = true
+		if c.start != nil {
+			c.v.Start = c.start.VerifiedCheckpoint
+		}
 	} else {
 		c.v.Code = c.v.Finding.Code
 	}
@@ -124,6 +132,9 @@ func (c *verifier) verifyMembers(a *tarReader) error {
 	}
 	c.v.Origin, c.v.Tenant, c.v.From, c.v.To, c.v.Nonce = c.m.Origin, c.m.Tenant, c.m.From, c.m.To, c.m.Nonce
 	c.next, c.tree.size = c.m.From, c.m.From
+	if c.o.Observe != nil {
+		c.observe = c.o.Observe(c.m.Origin, c.m.From, c.m.To)
+	}
 	c.anchors.order = newAnchorOrderChecker(c.m)
 	for _, s := range slots {
 		c.disclosures = c.disclosures || s.name == disclosuresName && c.o.Secret != nil

@@ -330,6 +330,7 @@ func (w *world) options() bundle.Options {
 
 func verify(t testing.TB, b []byte, o bundle.Options) *bundle.Verdict {
 	t.Helper()
+	record(t, b, o)
 	v, err := bundle.Verify(t.Context(), bytes.NewReader(b), o)
 	if err != nil {
 		t.Fatal(err)

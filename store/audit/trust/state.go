@@ -79,14 +79,15 @@ func ReadState(path string) (*AuditorState, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := parseState(b)
+	m, err := ParseState(b)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w: restore it from its last copy", ErrStateFile, path, err)
 	}
 	return m, nil
 }
 
-func parseState(b []byte) (*AuditorState, error) {
+// ParseState parses the content of a state file.
+func ParseState(b []byte) (*AuditorState, error) {
 	var f stateFile
 	if err := decodeFile(b, maxStateSize, formatEpochs, &f); err != nil {
 		return nil, err
@@ -200,14 +201,23 @@ func (m *AuditorState) SetHead(c *audit.Checkpoint, note []byte, latest audit.Ti
 
 // Write replaces the state file durably. Callers must serialise concurrent read-modify-write cycles.
 func (m *AuditorState) Write(path string) error {
-	b, err := m.encode()
+	b, err := m.Encode()
 	if err != nil {
-		return fmt.Errorf("writing the auditor's state: %w", err)
-	}
-	if len(b) > maxStateSize {
-		return fmt.Errorf("%w: too large (%d bytes for %d logs, limit %d): start another state file", ErrStateFile, len(b), len(m.heads), maxStateSize)
+		return err
 	}
 	return disk.WriteFile(path, b, 0o600)
+}
+
+// Encode returns the content of the state file.
+func (m *AuditorState) Encode() ([]byte, error) {
+	b, err := m.encode()
+	if err != nil {
+		return nil, fmt.Errorf("writing the auditor's state: %w", err)
+	}
+	if len(b) > maxStateSize {
+		return nil, fmt.Errorf("%w: too large (%d bytes for %d logs, limit %d): start another state file", ErrStateFile, len(b), len(m.heads), maxStateSize)
+	}
+	return b, nil
 }
 
 func (m *AuditorState) encode() ([]byte, error) {

@@ -14,7 +14,7 @@ type page struct {
 	Style          template.CSS
 	Policy         string
 	Title, Command string
-	Test           bool
+	Test, Verified bool
 	Glance         []keyFigure
 	Sections       []section
 }

@@ -3,6 +3,9 @@
 //
 // The page is a convenience for people, and no program may rely on it. It must load nothing, run nothing, and
 // never show text from a leaf without sanitising it. Memory use is bounded whatever the leaves contain.
+//
+// The browser verifier contains this package, so it must not import the engine or the rules. It spells out the
+// names that the log uses, which never change.
 package report
 
 import (
@@ -12,8 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/engine"
 	"gatehouse/store/audit"
 )
 
@@ -47,6 +48,7 @@ type Cosigner struct {
 // Report counts leaves. It is not safe for concurrent use.
 type Report struct {
 	meta     Meta
+	verified bool // the reader's own verifier made the report
 	coverage coverage
 	days     timeHistogram
 	test     bool // the log is a test tenant's
@@ -57,6 +59,7 @@ type Report struct {
 	kinds                    [numKinds]int64
 	outcomes, reasons        tally
 	rules, models            tally
+	ruleFiles, lists         tally // by content hash
 	locations                tally // of decisions
 	ends                     tally // verifications that ended without a decision
 	reviews, reviewDecisions tally
@@ -71,6 +74,10 @@ type Report struct {
 
 // New returns an empty report.
 func New(m Meta) *Report { return &Report{meta: m, coverage: coverage{next: m.From}} }
+
+// SetVerified marks the report as counted from a bundle that was found good. m replaces the description of the
+// range, most of which a verifier knows only at the end.
+func (r *Report) SetVerified(m Meta) { r.meta, r.verified = m, true }
 
 // Add counts the next leaf. Gaps are counted and shown. It returns ErrLeaf for a leaf of another log, outside
 // the range, or out of order.
@@ -121,6 +128,8 @@ func (r *Report) countAction(l *audit.Leaf) {
 		r.days.add(l.TS, begun)
 	case audit.DecisionMake:
 		r.countDecision(l)
+	case audit.ScreeningPerform, audit.ScreeningFile:
+		r.countLists(l)
 	case audit.ReviewDecide:
 		if outcome := dataString(l, "outcome"); outcome != "" { // without an outcome, it was one vote of several
 			r.reviewDecisions.add(l, outcome, l.Reason)
@@ -152,7 +161,7 @@ func (r *Report) countAction(l *audit.Leaf) {
 func (r *Report) countDecision(l *audit.Leaf) {
 	outcome := dataString(l, "outcome")
 	r.outcomes.add(l, outcome)
-	series := map[string]int{string(ruleset.Accepted): accepted, string(ruleset.Review): toReview, string(ruleset.Rejected): rejected}
+	series := map[string]int{"approved": accepted, "accepted": accepted, "in_review": toReview, "review": toReview, "rejected": rejected}
 	if s, known := series[outcome]; known {
 		r.days.add(l.TS, s)
 	} else {
@@ -166,6 +175,7 @@ func (r *Report) countDecision(l *audit.Leaf) {
 		r.reasons.add(l, code, outcome)
 	}
 	r.rules.add(l, l.Req.PolicyVersion)
+	r.countRuleFiles(l)
 	for _, m := range l.Req.Models {
 		r.models.add(l, m)
 	}
@@ -175,14 +185,14 @@ func (r *Report) countDecision(l *audit.Leaf) {
 // face was found, or the number of candidates of a search outside a verification.
 func (r *Report) countSearch(l *audit.Leaf) {
 	for _, list := range [...]struct{ name, signal, data string }{
-		{"enrolled people", ruleset.Unique, "subjects"},
-		{"blocklist", ruleset.NotListed, "blocklist"},
+		{"enrolled people", "face.unique", "subjects"},
+		{"blocklist", "face.not_listed", "blocklist"},
 	} {
 		came := ""
-		switch status, _, _ := strings.Cut(dataString(l, list.signal), " "); engine.Status(status) {
-		case engine.Passed:
+		switch status, _, _ := strings.Cut(dataString(l, list.signal), " "); status {
+		case "passed":
 			came = "not found"
-		case engine.Failed:
+		case "failed":
 			came = "found"
 		case "":
 			_, n, asked := strings.Cut(dataString(l, list.data), " found ")

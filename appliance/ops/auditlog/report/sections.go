@@ -10,9 +10,10 @@ import (
 func (r *Report) buildPage() *page {
 	m, run := &r.meta, r.coverage.withTrailingGap(r.meta.To)
 	p := &page{
-		Title:   "Audit report: " + sanitise(m.Origin, maxMeta),
-		Command: "gatehouse audit verify BUNDLE.ekab --trust TRUST --state STATE",
-		Test:    r.test,
+		Title:    "Audit report: " + sanitise(m.Origin, maxMeta),
+		Command:  "gatehouse audit verify BUNDLE.ekab --trust TRUST --state STATE",
+		Test:     r.test,
+		Verified: r.verified,
 	}
 	glance := func(section string, n int64, one, many string) {
 		f := keyFigure{Number: formatInt(n), Text: many, Section: section}
@@ -31,7 +32,7 @@ func (r *Report) buildPage() *page {
 	glance("denials", r.denials.events, "denial", "denials")
 	glance("clock", run.backwardSteps, "time the clock went back", "times the clock went back")
 	p.Sections = []section{
-		r.rangeSection(&run), r.kindSection(), r.decisionSection(), r.reviewSection(), r.accessSection(), r.duplicateSection(),
+		r.rangeSection(&run), r.kindSection(), r.decisionSection(), r.contentSection(), r.reviewSection(), r.accessSection(), r.duplicateSection(),
 		r.deletionSection(), r.changeSection(), r.denialSection(), r.refusalSection(), r.clockSection(&run), r.checkpointSection(), r.logAccessSection(),
 	}
 	return p

@@ -172,7 +172,9 @@ func checkLogFlag(log string) error {
 }
 
 func defineTrustFlag(fs *flag.FlagSet) *string {
-	return fs.String("trust", "", "trust the key in this `FILE` instead of the node's own")
+	file := new(string)
+	defineFile(fs, file, "trust", "trust the key in this `FILE` instead of the node's own")
+	return file
 }
 
 type tailFlags struct {

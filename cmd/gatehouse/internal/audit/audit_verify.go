@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"flag"
@@ -9,9 +8,9 @@ import (
 	"io"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
+	"gatehouse/appliance/ops/auditlog/auditor"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
@@ -20,7 +19,7 @@ import (
 
 // auditorCommands returns the offline commands that an auditor runs.
 func auditorCommands() []cli.Command {
-	return []cli.Command{verifyBundleCommand(), witnessCommand(), keygenCommand(), forkCommand(), checkCertificateCommand()}
+	return []cli.Command{verifyBundleCommand(), verifierCommand(), witnessCommand(), keygenCommand(), forkCommand(), checkCertificateCommand()}
 }
 
 func verifyBundleCommand() cli.Command {
@@ -60,6 +59,9 @@ nonce is older than your request.
 audit keygen --disclosure'). --disclosed writes that data to a file (mode 0600) as JSON
 lines, with the fields seq, action, subject, field and value.
 
+--report counts a report from the verified events. Unlike the report.html in the bundle,
+it does not rely on the bank. It also lists the hashes of the rules and lists in force.
+
 If a log contradicts itself (exit code 31), the evidence is written to BUNDLE.fork.json
 or the file named by --evidence. Anyone who has your policy can check it with 'gatehouse
 audit fork'.
@@ -96,8 +98,9 @@ Example:
 			fs.BoolVar(&v.firstUse, "first-use", false, "accept the first bundle of a new log even if it does not start at event 0")
 			defineAcceptLoss(fs, &v.acceptLoss)
 			defineNonce(fs, &v.nonce)
-			fs.StringVar(&v.secret, "secret", "", "decrypt the disclosures with the secret key in this `FILE`")
-			fs.StringVar(&v.disclosed, "disclosed", "", "write the disclosed data to this `FILE`, which must not exist yet")
+			defineFile(fs, &v.secret, "secret", "decrypt the disclosures with the secret key in this `FILE`")
+			defineFile(fs, &v.disclosed, "disclosed", "write the disclosed data to this `FILE`, which must not exist yet")
+			defineFile(fs, &v.report, "report", "write a report on the verified events to this HTML `FILE`, which must not exist yet")
 			fs.StringVar(&v.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
 			fs.DurationVar(&v.tolerance, "clock-tolerance", 5*time.Minute, "accept clocks that are behind by up to this `TIME` (default: 5m)")
 			return v.run
@@ -109,6 +112,7 @@ type verifyFlags struct {
 	files                              auditorFiles
 	firstUse                           bool
 	nonce, secret, disclosed, evidence string
+	report                             string
 	tolerance                          time.Duration
 	acceptLoss                         int64
 }
@@ -142,41 +146,88 @@ func (f *verifyFlags) run(ctx context.Context, c *cli.Call, args []string) (err 
 		return err
 	}
 	defer in.Close()
-	var values *disclosures
-	if f.disclosed != "" {
-		if values, err = newDisclosures(in, f.disclosed); err != nil {
+	return f.verify(ctx, c, in, state, o)
+}
+
+// verify verifies the bundle, and writes the files that the flags ask for.
+func (f *verifyFlags) verify(ctx context.Context, c *cli.Call, in *bundleFile, state *auditorState, o bundle.Options) error {
+	var values *cli.PrivateFile
+	if f.disclosed != "" { // created up front, because verification can take hours
+		if in.size == 0 {
+			return &cli.InputError{File: in.name, Err: errors.New("--disclosed reads the bundle twice, so it must be a regular file")}
+		}
+		err := cli.CheckNotExist(f.disclosed)
+		if err != nil {
 			return err
 		}
-		defer values.discard()
-		o.Opened = values.add
+		if values, err = cli.NewPrivateFile(f.disclosed, false); err != nil {
+			return err
+		}
+		defer values.Discard()
 	}
-	v, err := in.verify(ctx, c, o)
+	if f.report != "" {
+		if err := cli.CheckNotExist(f.report); err != nil {
+			return err
+		}
+	}
+	o.Progress = in.progress(c)
+	outcome, err := auditor.Verify(ctx, in.File, auditor.Options{Options: o, Values: values != nil, Report: f.report != "", Version: c.Build.Version})
+	if err != nil {
+		return in.wrapReadError(err)
+	}
+	shown := &verdictOutput{File: in.name, Outcome: outcome}
+	if outcome.Good {
+		err = f.save(shown, values, state)
+	} else {
+		shown.saveEvidence(c, f.evidence)
+	}
 	if err != nil {
 		return err
 	}
-	shown := newVerdictOutput(args[0], v)
-	if !v.Good {
-		return f.reportFailure(c, shown, state)
-	}
-	if values != nil { // before saving the state, so that a failed run can be repeated
-		if err := values.write(ctx); err != nil {
+	c.Exit = outcome.Code
+	cli.Show(c, shown, (*verdictOutput).describe)
+	return nil
+}
+
+// save writes the files of a good bundle, the state last. If one fails it removes the others, which would
+// block a retry.
+func (f *verifyFlags) save(shown *verdictOutput, values *cli.PrivateFile, state *auditorState) (err error) {
+	defer func() {
+		for _, written := range []string{shown.DisclosedFile, shown.ReportFile} {
+			if err != nil && written != "" {
+				err = errors.Join(err, os.Remove(written))
+			}
+		}
+	}()
+	if values != nil {
+		if err := values.Commit(shown.Values); err != nil {
 			return err
 		}
 		shown.DisclosedFile = f.disclosed
 	}
-	if state.path != "" {
-		err := state.update(func(m *trust.AuditorState) error { return v.UpdateState(m, o.Now) })
-		if err != nil && values != nil {
-			err = errors.Join(err, os.Remove(f.disclosed)) // the file would block a retry
-		}
-		if err != nil {
+	if f.report != "" {
+		if err := cli.WriteNew(f.report, shown.Report); err != nil {
 			return err
 		}
-		shown.State = state.path
+		shown.ReportFile = f.report
 	}
-	f.addCaveats(v)
-	cli.Show(c, shown, (*verdictOutput).describe)
-	return nil
+	if shown.State = state.path; state.path == "" {
+		return nil
+	}
+	return state.update(func(*trust.AuditorState) error { return nil }) // auditor.Verify has recorded the bundle
+}
+
+// readDisclosureKey reads the secret key written by 'audit keygen --disclosure'.
+func readDisclosureKey(name string) (*bundle.Secret, error) {
+	b, err := readSecretKeyFile(name)
+	if err != nil {
+		return nil, err
+	}
+	s, err := bundle.ParseSecret(string(b))
+	if err != nil {
+		return nil, &cli.InputError{File: name, Err: err}
+	}
+	return s, nil
 }
 
 // check validates the flags before any file is read.
@@ -194,33 +245,6 @@ func (f *verifyFlags) check(args []string) error {
 		return fmt.Errorf("%w: --disclosed reads BUNDLE twice: give a file, not standard input", cli.ErrUsage)
 	}
 	return nil
-}
-
-// reportFailure saves any fork evidence, prints the finding and sets the exit code.
-func (f *verifyFlags) reportFailure(c *cli.Call, shown *verdictOutput, s *auditorState) error {
-	shown.saveEvidence(c, f.evidence)
-	shown.Next = findingAdvice(shown.Verdict, s)
-	c.Exit = shown.Code
-	cli.Show(c, shown, (*verdictOutput).describe)
-	return nil
-}
-
-// addCaveats adds notes on what a successful verification does not prove.
-func (f *verifyFlags) addCaveats(v *bundle.Verdict) {
-	if f.files.state == "" {
-		v.Notes = append(v.Notes, "it was not compared with what you verified before: use --state FILE to keep a record")
-	}
-	if f.nonce == "" {
-		v.Notes = append(v.Notes, "the bundle may be old and lack recent events: give the bank a nonce before the export, and pass it here with --nonce")
-	}
-	if len(v.End.Cosigned) == 0 {
-		v.Notes = append(v.Notes, "no witness in your policy has cosigned: the log may show a different history to others")
-	}
-	if len(v.End.Unknown) > 0 {
-		v.Notes = append(v.Notes,
-			fmt.Sprintf("it is also signed by %s, which is not in your policy: if that is a new key of the log, add it once you have received it "+
-				"over another channel", strings.Join(v.End.Unknown, ", ")))
-	}
 }
 
 func defineAcceptLoss(fs *flag.FlagSet, to *int64) {
@@ -245,8 +269,8 @@ func defineNonce(fs *flag.FlagSet, to *string) {
 type auditorFiles struct{ trust, state string }
 
 func (a *auditorFiles) define(fs *flag.FlagSet) {
-	fs.StringVar(&a.trust, "trust", "", "trust the keys in this policy `FILE`")
-	fs.StringVar(&a.state, "state", "", "continue from the state in this `FILE`, and record the bundle in it")
+	defineFile(fs, &a.trust, "trust", "trust the keys in this policy `FILE`")
+	defineFile(fs, &a.state, "state", "continue from the state in this `FILE`, and record the bundle in it")
 }
 
 // maxPolicy is the size limit of a policy file, the same as in package trust.
@@ -332,15 +356,26 @@ func openBundle(name string) (*bundleFile, error) {
 	return b, nil
 }
 
-func (b *bundleFile) verify(ctx context.Context, c *cli.Call, o bundle.Options) (*bundle.Verdict, error) {
-	if b.size > 0 {
-		tell := c.Progress("MiB")
-		o.Progress = func(read int64) { tell(int(read>>20), int(b.size>>20)) }
+// progress returns a function that shows how much of the file was read, or nil if its size is unknown.
+func (b *bundleFile) progress(c *cli.Call) func(read int64) {
+	if b.size == 0 {
+		return nil
 	}
-	const readBuffer = 256 << 10 // tar headers cause many small reads
-	v, err := bundle.Verify(ctx, bufio.NewReaderSize(b.r, readBuffer), o)
-	if err != nil {
-		return nil, fmt.Errorf("%s cannot be read: %w", b.name, cli.UnwrapPathError(err))
-	}
-	return v, nil
+	tell := c.Progress("MiB")
+	return func(read int64) { tell(int(read>>20), int(b.size>>20)) }
+}
+
+func (b *bundleFile) wrapReadError(err error) error {
+	return fmt.Errorf("%s cannot be read: %w", b.name, cli.UnwrapPathError(err))
+}
+
+// defineFile defines a flag that names a file. It refuses an empty name, for example from an unset shell
+// variable, which would otherwise switch off the check that the file is for.
+func defineFile(fs *flag.FlagSet, to *string, name, usage string) {
+	fs.Func(name, usage, func(file string) error {
+		if *to = file; file == "" {
+			return errors.New("the name of the file is empty")
+		}
+		return nil
+	})
 }

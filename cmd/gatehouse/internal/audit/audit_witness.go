@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/mod/sumdb/tlog"
 
+	"gatehouse/appliance/ops/auditlog/auditor"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
@@ -124,6 +125,7 @@ func (w *witnessFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 		return err
 	}
 	defer in.Close()
+	o.Progress = in.progress(c)
 	note := in.peekCheckpoint()
 	var v *bundle.Verdict
 	if note != nil && w.nonce != "" {
@@ -131,13 +133,12 @@ func (w *witnessFlags) run(ctx context.Context, c *cli.Call, args []string) erro
 	}
 	if note != nil {
 		v = verifyBareCheckpoint(note, o)
-	} else if v, err = in.verify(ctx, c, o); err != nil {
-		return err
+	} else if v, err = bundle.Verify(ctx, in.r, o); err != nil {
+		return in.wrapReadError(err)
 	}
 	if !v.Good && !isAlreadyVerified(v, state.memory) {
-		shown := newVerdictOutput(args[0], v)
+		shown := &verdictOutput{File: args[0], Outcome: auditor.NewOutcome(v, state.memory)}
 		shown.saveEvidence(c, w.evidence)
-		shown.Next = findingAdvice(v, state)
 		c.Exit = v.Code
 		cli.Show(c, shown, (*verdictOutput).describe)
 		return nil

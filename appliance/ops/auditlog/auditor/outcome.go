@@ -1,0 +1,117 @@
+package auditor
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+
+	"gatehouse/store/audit/bundle"
+	"gatehouse/store/audit/trust"
+)
+
+// Outcome is a verdict with its explanation. Its JSON form is the output of 'gatehouse audit verify --json'.
+type Outcome struct {
+	*bundle.Verdict
+	Next   string   `json:"next,omitempty"`   // what to do about the finding
+	Proved []string `json:"proved,omitempty"` // what a good verdict proves; Notes says what it does not
+
+	// These shadow the verdict's fields, so that the JSON names match other commands.
+	End       *Checkpoint `json:"end,omitempty"`
+	SystemEnd *Checkpoint `json:"system_end,omitempty"`
+
+	// These are set only for a good bundle, on request.
+	Values []byte `json:"-"` // the disclosed personal data, as JSON lines
+	Report []byte `json:"-"` // an HTML page, counted from the verified events
+}
+
+// Checkpoint is a log's checkpoint with its signers.
+type Checkpoint struct {
+	Origin   string              `json:"origin"`
+	Size     int64               `json:"size"`
+	Root     tlog.Hash           `json:"root"`
+	Keys     []string            `json:"keys"`
+	Cosigned []trust.Cosignature `json:"cosigned"`
+	Unknown  []string            `json:"unknown_keys,omitempty"`
+}
+
+// NewOutcome explains a verdict that was reached with the given state, which may be nil.
+func NewOutcome(v *bundle.Verdict, state *trust.AuditorState) *Outcome {
+	return &Outcome{Verdict: v, Next: advise(v, state), End: newCheckpoint(v.End), SystemEnd: newCheckpoint(v.SystemEnd)}
+}
+
+func newCheckpoint(v *trust.VerifiedCheckpoint) *Checkpoint {
+	if v == nil {
+		return nil
+	}
+	return &Checkpoint{v.Origin, v.Size, v.Root, v.Keys, append([]trust.Cosignature{}, v.Cosigned...), v.Unknown}
+}
+
+// Headline returns the verdict in one line.
+func (o *Outcome) Headline() string {
+	if o.Good {
+		return fmt.Sprintf("Good: %s of the log, none missing, none altered, in order", plural(o.Leaves, "record"))
+	}
+	return fmt.Sprintf("NOT GOOD: code %d, at step %s", o.Code, o.Finding.Step)
+}
+
+// Fact is a labelled detail of a verdict. Its value may contain text from the bundle.
+type Fact struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// Facts returns the details of the verdict, in the order in which they are shown.
+func (o *Outcome) Facts() (all []Fact) {
+	add := func(name, format string, args ...any) { all = append(all, Fact{name, fmt.Sprintf(format, args...)}) }
+	if f := o.Finding; f != nil {
+		add("finding", "%s", f.Detail)
+		if f.Leaf != nil {
+			add("record", "%d", *f.Leaf)
+		}
+	}
+	if o.Origin != "" {
+		add("log", "%s", o.Origin)
+		add("range", "from size %d to %d", o.From, o.To)
+	}
+	if !o.Good {
+		return all
+	}
+	if o.Leaves > 0 {
+		add("times", "%s to %s", formatTime(time.Unix(0, int64(o.FirstTime))), formatTime(time.Unix(0, int64(o.LastTime))))
+	}
+	add("root", "%s", o.Root)
+	add("signed by", "%s", strings.Join(o.End.Keys, ", "))
+	for _, k := range o.End.Cosigned {
+		add("cosigned by", "%s, %s", k.Name, formatTime(k.At))
+	}
+	if o.SystemEnd != nil {
+		add("anchored in", "%s, at size %d", o.SystemEnd.Origin, o.SystemEnd.Size)
+	}
+	add("exported", "%s", formatTime(o.Exported))
+	if o.Nonce != "" {
+		add("nonce", "%s", o.Nonce)
+	}
+	for _, l := range o.Locations {
+		add("decided", "%s: %s", plural(l.Decisions, "time"), cmp.Or(l.Location.String(), "no location recorded"))
+	}
+	if o.Elsewhere > 0 {
+		add("decided", "%s: in further locations", plural(o.Elsewhere, "time"))
+	}
+	add("erasures", "%d", o.Erasures)
+	if o.Disclosed > 0 {
+		add("disclosed", "%s", plural(int64(o.Disclosed), "value"))
+	}
+	return all
+}
+
+func plural(n int64, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
+}
+
+func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

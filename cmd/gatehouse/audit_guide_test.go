@@ -1,0 +1,82 @@
+package main_test
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance/api"
+)
+
+// The commands of the auditor's guide work as written, and each hash that they print is in the events of the
+// decision and in the report.
+func TestAuditorsGuide(t *testing.T) {
+	t.Parallel()
+	s, dir := serve(t), t.TempDir()
+	s.enrol(t, "branch", "operator")
+	s.enrol(t, "officer", "compliance")
+	s.enrol(t, "audit", "auditor")
+	write := func(name string, content []byte) string {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return filepath.Join(dir, name)
+	}
+	sample := func(name string) []byte { return readFile(t, "../../appliance/kyc/screening/list/testdata/"+name) }
+	var ofac []string
+	for _, name := range []string{"sdn.csv", "add.csv", "alt.csv", "sdn_comments.csv"} {
+		ofac = append(ofac, write(name, sample(name)))
+	}
+	for _, files := range [][]string{ofac, {write("consolidated.xml", sample("un.xml"))}, {write("watch.csv", sample("own.csv"))}} {
+		l := does[api.ScreeningList](t, s, "officer", append([]string{"lists", "import"}, files...)...)
+		does[api.ScreeningList](t, s, "officer", "lists", "activate", l.Name)
+	}
+	does[api.Policy](t, s, "admin", "rules", "activate", write("rules.yaml", []byte("# Ours\r\nformat: 1\r\nname: bank\r\nversion: q3\r\nextends: default")))
+	s.stop(t) // so that the hashes come from what is stored
+	s.start(t)
+	session := s.verify(t, "branch").ID
+
+	shell := func(script string, env ...string) string {
+		t.Helper()
+		c := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
+		c.Dir = dir
+		c.Env = append(append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "GATEHOUSE_PROFILE="+s.profile("audit")), env...)
+		o := run(t, c)
+		if o.code != 0 {
+			t.Fatalf("%s: %+v", script, o)
+		}
+		return o.stdout
+	}
+	guide := string(readFile(t, "../../docs/audit/guide.md"))
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(guide, -1)
+	if len(blocks) != 5 { // the first needs a release
+		t.Fatalf("the guide has %d blocks of commands", len(blocks))
+	}
+	end := regexp.MustCompile(`from size 0 to (\d+)`).FindStringSubmatch(shell(blocks[1][1] + blocks[2][1]))
+	if end == nil {
+		t.Fatal("the first verdict has no range")
+	}
+	shell(blocks[3][1], "END="+end[1])
+
+	events := shell(strings.Replace(regexp.MustCompile("`(tar -xOf.*?)`").FindStringSubmatch(guide)[1], "SESSION", session, 1))
+	members := unpack(t, readFile(t, dir+"/q3.ekab"))
+	reports := []string{string(readFile(t, dir+"/q3.html")), string(members[len(members)-1].body)}
+	hashes := regexp.MustCompile(`[0-9a-f]{64}`).FindAllString(shell(blocks[4][1]), -1)
+	facts := []string{`"rules_sha256":"`, `"rules_sha256":"`, `"default_rules_sha256":"`, `"mandatory_rules_sha256":"`,
+		`"content_un":"sha256:`, `"content_ofac-sdn":"sha256:`, `"content_watch":"salted-sha256:`}
+	if len(hashes) != len(facts) {
+		t.Fatalf("the guide's commands print %q", hashes)
+	}
+	for i, hash := range hashes {
+		if !strings.Contains(events, facts[i]+hash) || !strings.Contains(reports[0], hash) || !strings.Contains(reports[1], hash) {
+			t.Errorf("%s%s is missing from a report, or from\n%s", facts[i], hash, events)
+		}
+	}
+	for action, hash := range map[string]string{"rules.activate": hashes[0], "list.import": hashes[6]} {
+		shell(fmt.Sprintf(`tar -xOf q3.ekab --wildcards 'entries/*' | grep '"action":"%s"' | grep %s`, action, hash))
+	}
+}

@@ -1,0 +1,65 @@
+// Shows a verdict, its report and the files to save.
+import { byId, create } from "./dom.ts";
+import type { Explained, FileKind, Outcome, Request } from "./messages.ts";
+
+const part = (id: string): HTMLElement => byId(id, HTMLElement);
+
+/** Removes the verdict, so that it is never shown next to other inputs than it was reached with. */
+export function clearOutcome(): void {
+  part("outcome").hidden = true;
+  for (const link of part("downloads").querySelectorAll("a")) URL.revokeObjectURL(link.href);
+  for (const id of ["explanation", "facts", "claims", "downloads", "report"]) part(id).replaceChildren();
+}
+
+export function showOutcome(outcome: Outcome, request: Request): void {
+  const { headline, facts, verdict } = JSON.parse(outcome.explained) as Explained;
+  part("headline").textContent = headline;
+  for (const { name, value } of [{ name: "file", value: request.bundle.name }, ...facts]) {
+    part("facts").append(create("dt", name), create("dd", create("bdi", value)));
+  }
+  if (verdict.good) {
+    addClaims("What this proves", verdict.proved ?? []);
+    addClaims("What this does not prove", [...(verdict.notes ?? []), "no bundle shows that everything that happened was logged, and logged truthfully"]);
+    part("claims").append(create("p", create("strong", "Save the state file now."), " You need it for the next bundle, and this page keeps nothing."));
+  } else {
+    part("explanation").append(create("p", verdict.finding?.meaning ?? ""), create("p", create("strong", "What to do: "), verdict.next ?? ""));
+    part("claims").append(create("p", "Rely on nothing in this bundle. Keep your state file as it is."));
+  }
+  addDownloads(outcome.files, request);
+  if (outcome.files.report) addReport(outcome.files.report);
+  part("outcome").className = verdict.good ? "good" : "bad";
+  part("outcome").hidden = false;
+  part("headline").focus();
+  part("outcome").scrollIntoView();
+}
+
+function addClaims(heading: string, claims: string[]): void {
+  part("claims").append(create("h3", heading), create("ul", ...claims.map((claim) => create("li", claim))));
+}
+
+function addDownloads(files: Outcome["files"], { bundle }: Request): void {
+  const base = bundle.name.replace(/\.ekab$/, "");
+  const offers: [FileKind, string, string][] = [
+    ["state", "Save the state file", `${base}.state`],
+    ["evidence", "Save the evidence of the fork", `${bundle.name}.fork.json`],
+    ["report", "Save the report", `${base}.report.html`],
+    ["disclosed", "Save the disclosed personal data", `${base}.disclosed.jsonl`],
+    ["verdict", "Save the verdict", `${base}.verdict.json`],
+  ];
+  for (const [kind, label, name] of offers) {
+    const content = files[kind];
+    if (!content) continue;
+    const link = create("a", label);
+    link.id = `save-${kind}`;
+    link.download = name;
+    link.href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
+    link.classList.toggle("primary", kind === "state" || kind === "evidence");
+    part("downloads").append(link);
+  }
+}
+
+/** Shows the report that the verifier has counted. Its template escapes all text, and the bundle's own report is never parsed. */
+function addReport(html: Uint8Array): void {
+  const report = new DOMParser().parseFromString(new TextDecoder().decode(html), "text/html");
+  part("report").append(...report.querySelectorAll("header > .warning, main > *"));
+}
