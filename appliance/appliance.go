@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"net"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -130,7 +131,9 @@ type Config struct {
 	// ProviderNetworks are the networks in which a tenant's identity provider may be (default: private
 	// networks).
 	ProviderNetworks egress.Networks
-	Log              *slog.Logger
+	// EgressDialer connects to webhooks, connectors and identity providers. Only tests set it.
+	EgressDialer net.Dialer
+	Log          *slog.Logger
 	// Tail, if not nil, keeps the latest log lines for support bundles.
 	Tail *health.LogTail
 	Now  func() time.Time

@@ -223,7 +223,7 @@ func (n *Node) openServices() error {
 	}
 	n.webhooks = webhook.New(webhook.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal,
 		IsLeader: n.isEventSender, LeaderAttempts: n.fetchLeaderAttempts,
-		Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Log: n.Log})
+		Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer, Log: n.Log})
 	if n.policies, err = policy.New(policy.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal,
 		Models: n.models, Webhooks: n.webhooks}); err != nil {
 		return err
@@ -247,7 +247,8 @@ func (n *Node) openServices() error {
 	n.screening = screening.New(screening.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal,
 		Blobs: n.blobs, Copies: n.replica, Log: n.Log,
 		Policies: n.policies, Results: n.records, Leading: n.raft.IsLeader})
-	n.connectors = connector.New(connector.Config{Store: n.records, Sender: egress.Sender{Allow: n.WebhookNetworks, Authority: n.WebhookAuthority},
+	n.connectors = connector.New(connector.Config{Store: n.records,
+		Sender: egress.Sender{Allow: n.WebhookNetworks, Authority: n.WebhookAuthority, Dialer: n.EgressDialer},
 		IsCopy: func() bool { return archiver.IsCopy(n.state) }})
 	n.verifier = measurement.New(n.engine, rules, n.Now)
 	if n.AcceptSpecimens {
@@ -273,7 +274,7 @@ func (n *Node) openServices() error {
 		return err
 	}
 	n.staff = staff.New(staff.Config{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Log: n.Log, Allow: n.ProviderNetworks,
-		DemoSecret: n.demoSecret})
+		Dialer: n.EgressDialer, DemoSecret: n.demoSecret})
 	n.archive = archiver.New(archiver.Config{Proposer: n.proposer, Cluster: n.cluster, State: n.state, Keys: n.seal,
 		Blobs: n.blobs, Raft: n.raft, Voters: n.voters, Checkpoint: n.auditLog.Checkpoint,
 		Peers: &peerClient{n, peer.RPC}, Name: n.directory.Name, Dir: filepath.Join(n.Data, "backup"), Every: n.BackupEvery,
@@ -451,7 +452,7 @@ func (n *Node) openAPI() error {
 		TenantKeys: n.tenantKeys,
 		Tier:       n.tier,
 		Admin:      administration, HSM: n.hsmSlots,
-		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks}),
+		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks, Dialer: n.EgressDialer}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
 		Imports: imports, TenantExports: n.newTenantExports(),
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 )
@@ -89,9 +90,22 @@ func openModels(t testing.TB) appliance.Config {
 	return appliance.Config{Builtin: packs, Engine: engine.Config{Runtime: enginetest.Runtime(t), Pack: packs[0], Decoders: enginetest.ReadAsset}}
 }
 
+// confined gives a node a dialer that asks no name server and opens no connection, unless the test has set its own. A
+// test that allows networks has started a receiver on 127.0.0.1, which the node may then reach.
+func confined(c appliance.Config) appliance.Config {
+	if c.EgressDialer.ControlContext == nil {
+		network := egresstest.New()
+		if c.WebhookNetworks != nil || c.ProviderNetworks != nil {
+			network.Admit("127.0.0.1")
+		}
+		c.EgressDialer = network.Dialer()
+	}
+	return c
+}
+
 func (n *Node) run(t testing.TB) {
 	t.Helper()
-	node, err := appliance.New(n.config)
+	node, err := appliance.New(confined(n.config))
 	if err != nil {
 		t.Fatal(err)
 	}

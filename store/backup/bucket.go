@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"path"
 	"slices"
@@ -94,8 +95,7 @@ func openBucket(host, region, bucket, folder string, a Credentials, config *tls.
 // rejectLinkLocal rejects link-local addresses. No store is there, but a cloud's metadata service with its
 // credentials is.
 func rejectLinkLocal(_, address string, _ syscall.RawConn) error {
-	host, _, err := net.SplitHostPort(address)
-	if ip := net.ParseIP(host); err != nil || ip.IsLinkLocalUnicast() {
+	if a, err := netip.ParseAddrPort(address); err != nil || a.Addr().Unmap().IsLinkLocalUnicast() {
 		return fmt.Errorf("%s is not allowed as a store address", address)
 	}
 	return nil

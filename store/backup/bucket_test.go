@@ -156,7 +156,8 @@ func TestLocations(t *testing.T) {
 	if _, err := (backup.Location{Address: "https://s3.bank.example/bucket"}).Open("nod_a"); !errors.Is(err, backup.ErrLocation) {
 		t.Errorf("without credentials: %v", err)
 	}
-	for address, local := range map[string]bool{"169.254.0.1:443": true, "[fe80::1]:443": true, "10.0.0.1:443": false, "127.0.0.1:9000": false} {
+	for address, local := range map[string]bool{"169.254.0.1:443": true, "[fe80::1]:443": true, "[fe80::1%eth0]:443": true,
+		"[::ffff:169.254.0.1]:443": true, "10.0.0.1:443": false, "127.0.0.1:9000": false} {
 		if err := backup.NotLocal("tcp", address, nil); (err != nil) != local {
 			t.Errorf("%s: %v", address, err)
 		}

@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -26,9 +27,10 @@ import (
 // Config holds the dependencies of a Service.
 type Config struct {
 	*proposal.Proposer
-	State *state.State
-	Log   *slog.Logger
-	Allow egress.Networks // from which signing keys may be fetched
+	State  *state.State
+	Log    *slog.Logger
+	Allow  egress.Networks // from which signing keys may be fetched; nil means egress.PrivateNetworks
+	Dialer net.Dialer      // see egress.Sender
 }
 
 // Service manages the tenants' issuers and checks their tokens. It is safe for concurrent use.
@@ -39,7 +41,12 @@ type Service struct {
 }
 
 // New returns a Service.
-func New(c Config) *Service { return &Service{Config: c, keys: map[string]*keyCache{}} }
+func New(c Config) *Service {
+	if c.Allow == nil {
+		c.Allow = egress.PrivateNetworks()
+	}
+	return &Service{Config: c, keys: map[string]*keyCache{}}
+}
 
 // IsJWT reports whether a bearer credential has the form of a JWT, signed or encrypted. API keys have no dots.
 func IsJWT(text string) bool { return strings.Count(text, ".") >= 2 }

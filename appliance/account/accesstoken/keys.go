@@ -73,7 +73,7 @@ func (s *Service) keyCacheOf(t *command.Tenant) (k *keyCache, err error) {
 }
 
 func (s *Service) newClient(issuer *command.TokenIssuer) (*http.Client, error) {
-	t, err := idp.NewTransport(s.Allow, issuer.Authority, s.Now)
+	t, err := idp.NewTransport(s.Allow, s.Dialer, issuer.Authority, s.Now)
 	if err != nil {
 		return nil, err
 	}

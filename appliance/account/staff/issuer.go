@@ -117,7 +117,7 @@ func (s *Service) newProvider(t *command.Tenant, row *command.Provider) (one *pr
 		}
 		one.secret = string(b)
 	}
-	one.transport, err = idp.NewTransport(s.Allow, row.Authority, s.Now)
+	one.transport, err = idp.NewTransport(s.Allow, s.Dialer, row.Authority, s.Now)
 	return one, err
 }
 

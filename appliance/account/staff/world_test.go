@@ -20,6 +20,7 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/audit"
@@ -95,8 +96,10 @@ func found(t testing.TB) *world {
 
 // node returns another node of the same cluster, with its own in-memory state.
 func (w *world) node() *staff.Service {
+	network := egresstest.New()
+	network.Admit("127.0.0.1") // the tests' own providers
 	return staff.New(staff.Config{Proposer: &proposal.Proposer{Node: "nod_a", Cluster: w, Now: w.clock, Rand: rand.Reader},
-		Cluster: w, State: w.s, Keys: w.keys,
+		Cluster: w, State: w.s, Keys: w.keys, Dialer: network.Dialer(),
 		Log: slog.New(slog.NewTextHandler(&w.log, nil)), Pause: time.Nanosecond, Allow: egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}})
 }
 

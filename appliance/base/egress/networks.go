@@ -89,16 +89,18 @@ func (n Networks) contains(a netip.Addr) bool {
 	return slices.ContainsFunc(n, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
-// Dialer returns a dialer that connects only to these networks. A nil resolver means the host's.
-func (n Networks) Dialer(resolver *net.Resolver) *net.Dialer {
-	return &net.Dialer{Resolver: resolver, ControlContext: n.control}
-}
-
-// control checks the resolved address before each connection.
-func (n Networks) control(_ context.Context, _, address string, _ syscall.RawConn) error {
-	a, err := netip.ParseAddrPort(address)
-	if err != nil || !n.Allows(a.Addr()) {
-		return fmt.Errorf("%w: %s", ErrForbidden, address)
+// Restrict returns a copy of base that connects only to these networks. It checks each resolved address just before
+// the connection, so a name cannot resolve differently in between. The ControlContext of base runs after the check.
+func (n Networks) Restrict(base net.Dialer) *net.Dialer {
+	next := base.ControlContext
+	base.ControlContext = func(ctx context.Context, network, address string, c syscall.RawConn) error {
+		if a, err := netip.ParseAddrPort(address); err != nil || !n.Allows(a.Addr()) {
+			return fmt.Errorf("%w: %s", ErrForbidden, address)
+		}
+		if next == nil {
+			return nil
+		}
+		return next(ctx, network, address, c)
 	}
-	return nil
+	return &base
 }

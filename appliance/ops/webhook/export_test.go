@@ -2,13 +2,14 @@ package webhook
 
 import (
 	"context"
+	"net"
 
 	"gatehouse/appliance/base/egress"
 )
 
 // Control checks a connection against the allowlist without dialling.
 func Control(n egress.Networks, address string) error {
-	return n.Dialer(nil).ControlContext(context.Background(), "tcp", address, nil)
+	return n.Restrict(net.Dialer{}).ControlContext(context.Background(), "tcp", address, nil)
 }
 
 // CheckAddress validates a webhook's URL.

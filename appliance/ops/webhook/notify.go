@@ -48,7 +48,7 @@ type Config struct {
 
 	Allow     egress.Networks // networks that events may be sent to (Private)
 	Authority string          // file of CA certificates to trust in addition to the host's
-	Resolver  *net.Resolver
+	Dialer    net.Dialer      // see egress.Sender
 	Log       *slog.Logger
 
 	// RetryDelays are the delays after the first failed attempts (1 s, 5 s, 30 s, 5 min, 30 min). Later
@@ -90,7 +90,7 @@ func New(c Config) *Notifier {
 	if c.Timeout == 0 {
 		c.Timeout = attemptTimeout
 	}
-	return &Notifier{Config: c, sender: egress.Sender{Allow: c.Allow, Authority: c.Authority, Resolver: c.Resolver}, woken: make(chan struct{}, 1),
+	return &Notifier{Config: c, sender: egress.Sender{Allow: c.Allow, Authority: c.Authority, Dialer: c.Dialer}, woken: make(chan struct{}, 1),
 		settler: &resultCommitter{Proposer: c.Proposer, log: c.Log, wakeup: make(chan struct{}, 1)}, attempts: map[string][]Attempt{}}
 }
 

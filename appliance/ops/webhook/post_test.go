@@ -2,25 +2,22 @@ package webhook_test
 
 import (
 	"bytes"
-	"context"
 	"encoding/pem"
 	"errors"
 	"io"
 	"log"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
-
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/webhook"
 	"gatehouse/store/testport"
@@ -115,66 +112,22 @@ func TestAuthority(t *testing.T) {
 	}
 }
 
-// names starts a local DNS server that resolves every name to one address.
-func names(t *testing.T, address *atomic.Pointer[netip.Addr]) *net.Resolver {
-	t.Helper()
-	c, err := net.ListenPacket("udp", "127.0.0.1:0")
-	must(t, err)
-	t.Cleanup(func() { c.Close() })
-	go func() {
-		b := make([]byte, 512)
-		for {
-			n, from, err := c.ReadFrom(b)
-			if err != nil {
-				return
-			}
-			var m dnsmessage.Message
-			if m.Unpack(b[:n]) != nil || len(m.Questions) != 1 {
-				continue
-			}
-			m.Response, m.Additionals = true, nil
-			if q := m.Questions[0]; q.Type == dnsmessage.TypeA {
-				m.Answers = []dnsmessage.Resource{{Header: dnsmessage.ResourceHeader{Name: q.Name, Type: q.Type, Class: q.Class},
-					Body: &dnsmessage.AResource{A: address.Load().As4()}}}
-			}
-			answer, err := m.Pack()
-			if err == nil {
-				_, _ = c.WriteTo(answer, from)
-			}
-		}
-	}()
-	return &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "udp", c.LocalAddr().String())
-	}}
-}
-
-// The allowlist is checked against the resolved address at each attempt. Both addresses are local, and
-// nothing listens on the second.
+// The allowlist is checked against the resolved address at each attempt. No connection is opened.
 func TestAReceiverThatMoves(t *testing.T) {
-	w := found(t)
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	must(t, err)
-	var asked atomic.Int32
-	r := &httptest.Server{Listener: l, Config: &http.Server{ErrorLog: log.New(io.Discard, "", 0), ConnState: func(_ net.Conn, s http.ConnState) {
-		if s == http.StateNew {
-			asked.Add(1)
-		}
-	}}}
-	r.StartTLS()
-	t.Cleanup(r.Close)
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	var at atomic.Pointer[netip.Addr]
-	allowed, forbidden := netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("127.0.0.2")
-	n := w.notifier(func(c *webhook.Config) { c.Resolver = names(t, &at) })
-	h := w.add(n, "https://branch.bank.test:"+port+"/")
-	at.Store(&allowed) // the certificate is untrusted, but reaching the server is enough
-	if got, err := n.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure == nil || got.Failure.Code != egress.Certificate || asked.Load() != 1 {
-		t.Errorf("%+v, %v, asked %d times", got, err, asked.Load())
+	w, network := found(t), egresstest.New()
+	n := w.notifier(func(c *webhook.Config) { c.Dialer = network.Dialer() })
+	h := w.add(n, "https://branch.bank.test/")
+	network.Resolve("branch.bank.test", "127.0.0.1")
+	if got, err := n.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure == nil || !errors.Is(got.Failure, egresstest.ErrIntercepted) {
+		t.Errorf("%+v, %v", got, err)
 	}
-	at.Store(&forbidden)
+	network.Resolve("branch.bank.test", "127.0.0.2")
 	if got, err := n.Test(t.Context(), admin(), h.Id, nil); err != nil || got.Failure == nil || got.Failure.Code != egress.NotAllowed ||
-		!strings.Contains(got.Failure.Text(), "127.0.0.2") || !strings.Contains(got.Failure.Text(), "--webhook-allow") || asked.Load() != 1 {
-		t.Errorf("%+v, %v, asked %d times", got, err, asked.Load())
+		!strings.Contains(got.Failure.Text(), "127.0.0.2") || !strings.Contains(got.Failure.Text(), "--webhook-allow") {
+		t.Errorf("%+v, %v", got, err)
+	}
+	if got := network.Attempts(); !slices.Equal(got, []string{"127.0.0.1:443"}) {
+		t.Errorf("attempts: %q", got)
 	}
 }
 

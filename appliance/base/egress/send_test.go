@@ -1,0 +1,107 @@
+package egress_test
+
+import (
+	"errors"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/egress/egresstest"
+)
+
+// post sends a message without checking its URL first, and returns the failure.
+func post(t *testing.T, s egress.Sender, url string) *egress.Failure {
+	t.Helper()
+	_, err := s.Post(t.Context(), egress.Message{URL: url, Timeout: 5 * time.Minute}, func(io.Reader) error { return nil })
+	var f *egress.Failure
+	if !errors.As(err, &f) {
+		t.Fatalf("%s: %v", url, err)
+	}
+	return f
+}
+
+// intercepted returns a sender that cannot connect. It proves that first, with a server of the test.
+func intercepted(t *testing.T, allow egress.Networks) (egress.Sender, *egresstest.Network) {
+	t.Helper()
+	own := httptest.NewServer(http.NotFoundHandler())
+	defer own.Close()
+	if f := post(t, egress.Sender{Allow: loopback(), Dialer: egresstest.New().Dialer()}, own.URL); !errors.Is(f, egresstest.ErrIntercepted) {
+		t.Fatalf("the sender does not use the test's dialer: %v", f)
+	}
+	network := egresstest.New()
+	return egress.Sender{Allow: allow, Dialer: network.Dialer()}, network
+}
+
+func loopback() egress.Networks { return egress.Networks{netip.MustParsePrefix("127.0.0.1/32")} }
+
+func TestInternalAddressesAreNeverDialled(t *testing.T) {
+	everything := egress.Networks{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
+	for _, allow := range []egress.Networks{nil, everything} {
+		s, network := intercepted(t, allow)
+		for _, address := range []string{"127.0.0.1", "127.1.2.3", "::1", "0.0.0.0", "::", "169.254.0.1", "fe80::1", "224.0.0.1",
+			"::ffff:127.0.0.1", "::ffff:169.254.0.1"} {
+			network.Resolve("receiver.test", address)
+			for _, host := range []string{address, "receiver.test"} {
+				f := post(t, s, "https://"+net.JoinHostPort(host, "443"))
+				// A host without IPv6 cannot create the socket, which happens before the check.
+				if f.Code != egress.NotAllowed && (netip.MustParseAddr(address).Unmap().Is4() || f.Code != egress.NotConnected) {
+					t.Errorf("%s as %s: %v", address, host, f)
+				}
+			}
+		}
+		// The C library reads these names as 127.0.0.1.
+		for _, host := range []string{"2130706433", "0177.0.0.1", "0x7f000001", "0x7f.1", "127.1"} {
+			network.Resolve(host, "127.0.0.1")
+			if f := post(t, s, "https://"+host); f.Code != egress.NotAllowed && f.Code != egress.NameUnknown {
+				t.Errorf("%s: %v", host, f)
+			}
+		}
+		if got := network.Attempts(); len(got) > 0 {
+			t.Errorf("%v let %q through", allow, got)
+		}
+	}
+}
+
+func TestNameIsCheckedAtEachConnection(t *testing.T) {
+	s, network := intercepted(t, nil)
+	for _, step := range [][2]string{{"10.0.0.1", egress.NotConnected}, {"127.0.0.1", egress.NotAllowed}, {"192.0.2.1", egress.NotAllowed}} {
+		network.Resolve("receiver.test", step[0])
+		if f := post(t, s, "https://receiver.test/"); f.Code != step[1] {
+			t.Errorf("%s: %v", step[0], f)
+		}
+	}
+	if got := network.Attempts(); !slices.Equal(got, []string{"10.0.0.1:443"}) {
+		t.Errorf("attempts: %q", got)
+	}
+}
+
+func TestOtherSchemesAreNeverDialled(t *testing.T) {
+	s, network := intercepted(t, nil)
+	network.Resolve("receiver.test", "10.0.0.1")
+	for _, url := range []string{"file:///no/such/file", "file://receiver.test/x", "gopher://receiver.test/", "ftp://receiver.test/"} {
+		if s.CheckAddress(url) == nil || post(t, s, url).Status != 0 {
+			t.Errorf("%s is accepted", url)
+		}
+	}
+	if got := slices.Concat(network.Lookups(), network.Attempts()); len(got) > 0 {
+		t.Errorf("asked for %q", got)
+	}
+}
+
+// The target is in an allowed network, so only the refusal to follow keeps the sender from it.
+func TestRedirectIsNeverDialled(t *testing.T) {
+	s, network := intercepted(t, append(loopback(), egress.PrivateNetworks()...))
+	receiver := httptest.NewServer(http.RedirectHandler("https://10.0.0.1/", http.StatusTemporaryRedirect))
+	defer receiver.Close()
+	own := receiver.Listener.Addr().String()
+	network.Admit(own)
+	if f := post(t, s, receiver.URL); f.Code != egress.Redirected || !slices.Equal(network.Attempts(), []string{own}) {
+		t.Errorf("%v; attempts: %q", f, network.Attempts())
+	}
+}

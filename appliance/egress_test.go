@@ -1,0 +1,50 @@
+package appliance_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"gatehouse/appliance"
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/egress/egresstest"
+)
+
+// Every address that a tenant can set passes the check of the networks. The node's dialer opens no connection.
+func TestTenantsReachOnlyAllowedNetworks(t *testing.T) {
+	network := egresstest.New()
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.EgressDialer = network.Dialer() }))
+	admin := n.Home.Admin
+	const url = "https://service.bank.test/"
+	webhook := admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(map[string]string{"url": url})).Want(t, 201).Text(t, "id")
+	admin.Do(t, "POST", "/v1/connectors/secrets", appliancetest.JSON(`{"name":"registry"}`)).Want(t, 201)
+	for _, c := range []struct {
+		method, path string
+		body         *appliancetest.Body
+		flag         string
+	}{
+		{"POST", "/v1/webhooks/" + webhook + "/test", nil, "--webhook-allow"},
+		{"POST", "/v1/connectors/test", appliancetest.JSON(map[string]string{"name": "registry",
+			"document": "format: 1\nconnectors: [{name: registry, url: '" + url + "', send: [surname]}]"}), "--webhook-allow"},
+		{"POST", "/v1/provider/check", appliancetest.JSON(`{"issuer":"` + url + `","client":"x","groups":[{"name":"x","role":"reviewer"}]}`),
+			"--provider-allow"},
+		{"PUT", "/v1/token-issuer", appliancetest.JSON(`{"issuer":"` + url + `","audience":"x","roles":[{"name":"x","role":"operator"}]}`),
+			"--provider-allow"},
+	} {
+		// The allowed address comes first, to prove that this caller uses the test's resolver and dialer.
+		network.Resolve("service.bank.test", "10.0.0.1")
+		before := len(network.Attempts())
+		if a := admin.Do(t, c.method, c.path, c.body); len(network.Attempts()) == before {
+			t.Fatalf("%s did not ask for a connection: %s", c.path, a.Body)
+		}
+		for _, address := range []string{"127.0.0.1", "0.0.0.0", "169.254.0.1", "192.0.2.1"} {
+			network.Resolve("service.bank.test", address)
+			if a := admin.Do(t, c.method, c.path, c.body); !strings.Contains(string(a.Body), c.flag) {
+				t.Errorf("%s at %s: %d %s", c.path, address, a.Status, a.Body)
+			}
+		}
+	}
+	if got := slices.Compact(network.Attempts()); !slices.Equal(got, []string{"10.0.0.1:443"}) {
+		t.Errorf("attempts: %q", got)
+	}
+}
