@@ -18,6 +18,9 @@ const (
 	// defaults of about 1 MB, an upload used 0.9 to 1.2 MB of memory; with these it uses 0.6 MB.
 	connectionBuffer = 512 << 10
 	streamBuffer     = 256 << 10
+	// writeStall closes an HTTP/2 connection whose client reads nothing for this long. A handler's deadline cannot
+	// do that: it resets the stream with a frame, which waits behind the blocked write.
+	writeStall = time.Minute
 )
 
 // Server is a listener and its HTTP server. The API has one, and so do the console and the capture page if
@@ -40,9 +43,21 @@ func Listen(address string) (*Server, error) {
 
 // Prepare sets the server's handler, TLS configuration and log. It must be called before Serve.
 func (s *Server) Prepare(handler http.Handler, config *tls.Config, log *slog.Logger) {
-	s.server = &http.Server{Handler: handler, TLSConfig: config, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
-		MaxHeaderBytes: 32 << 10, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerConnection: connectionBuffer, MaxReceiveBufferPerStream: streamBuffer},
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
+	s.server = &http.Server{Handler: closeAfterAmbiguousBody(handler), TLSConfig: config, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute,
+		MaxHeaderBytes: 32 << 10, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		HTTP2: &http.HTTP2Config{MaxReceiveBufferPerConnection: connectionBuffer, MaxReceiveBufferPerStream: streamBuffer, WriteByteTimeout: writeStall}}
+}
+
+// closeAfterAmbiguousBody ends a connection after a request whose end a proxy may have seen elsewhere, so that the
+// rest of its body cannot pass as another request (RFC 9112, 6.1). This concerns every chunked request and all of
+// HTTP/1.0, because net/http removes the conflicting header before a handler can see it.
+func closeAfterAmbiguousBody(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if len(r.TransferEncoding) > 0 || !r.ProtoAtLeast(1, 1) {
+			w.Header().Set("Connection", "close")
+		}
+		next.ServeHTTP(w, r)
+	})
 }
 
 // ExemptProxies lifts the connection limit per address for reverse proxies, which connect for many clients. It
