@@ -8,12 +8,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"gatehouse/appliance/base/datadir"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/store/backup"
 	"gatehouse/store/disk"
 	"gatehouse/store/id"
@@ -39,7 +37,7 @@ type StandbyInitResult struct {
 // stores what a Standby needs to follow it. Of r it uses the source, the directory and the seal slot. If the
 // directory is a stopped standby of the same cluster, only its source and name are replaced.
 func InitStandby(ctx context.Context, r RestoreOptions, name string, now time.Time) (out *StandbyInitResult, err error) {
-	if len(name) > state.MaxStandbyName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
+	if len(name) > state.MaxStandbyName || !oneline.Valid(name) {
 		return nil, fmt.Errorf("the standby's name must be one line of at most %d bytes", state.MaxStandbyName)
 	}
 	if _, interrupted := os.Stat(filepath.Join(r.Data, datadir.RestoreMarker)); interrupted != nil && datadir.IsStandby(r.Data) {

@@ -16,11 +16,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"unicode/utf8"
 
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -144,7 +144,7 @@ func (s *Service) newClient(tenant, name string, roles []access.Role, certificat
 	if strings.TrimSpace(name) == "" {
 		return nil, "", problem.New(problem.BadValue, "a client needs a name").WithField("name")
 	}
-	if len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }) {
+	if len(name) > maxName || !oneline.Valid(name) {
 		return nil, "", problem.New(problem.BadValue, "the name must be one line of at most %d bytes", maxName).WithField("name")
 	}
 	if len(roles) == 0 || slices.ContainsFunc(roles, func(r access.Role) bool { return !slices.Contains(access.Roles(), r) }) {

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"golang.org/x/text/unicode/norm"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -45,7 +45,7 @@ func (s *Service) checkBranch(label string) (string, error) {
 	switch {
 	case label == "":
 		return "", nil
-	case !utf8.ValidString(label) || strings.ContainsFunc(label, unicode.IsControl) || utf8.RuneCountInString(label) > maxBranch:
+	case !oneline.Valid(label) || utf8.RuneCountInString(label) > maxBranch:
 		return "", problem.New(problem.BadValue, "a branch has up to %d characters, and no control characters", maxBranch).WithField("branch")
 	case label[0] == '(':
 		return "", problem.New(problem.BadValue, "a branch cannot begin with a parenthesis, which marks the built-in ones").WithField("branch")

@@ -39,7 +39,7 @@ func (w Writer) WriteAll(rows [][]string) error {
 
 // Text puts an apostrophe before a cell that a spreadsheet would evaluate as a formula.
 func Text(cell string) string {
-	if cell != "" && strings.IndexByte("=+-@\t\r", cell[0]) >= 0 {
+	if cell != "" && strings.IndexByte("=+-@\t\r\n\x00", cell[0]) >= 0 {
 		return "'" + cell
 	}
 	return cell

@@ -15,6 +15,7 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening/list"
@@ -79,6 +80,7 @@ func (d *Upload) Add(ctx context.Context, name string, body io.Reader) error {
 	if !utf8.ValidString(name) || utf8.RuneCountInString(name) > maxFileName {
 		return problem.New(problem.BadValue, "a file's name must have at most %d characters", maxFileName).WithField("file")
 	}
+	name = oneline.Clean(name) // it goes into the audit log
 	n := len(d.version.Files)
 	if n == MaxFiles {
 		return problem.New(problem.BadValue, "a list has at most %d files", MaxFiles).WithField("file")

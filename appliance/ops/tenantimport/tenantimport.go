@@ -15,10 +15,9 @@ import (
 	"log/slog"
 	"os"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/cluster"
@@ -108,7 +107,7 @@ func (s *Service) checkManifest(ctx context.Context, m *tenantfile.Manifest, ten
 		return problem.New(problem.BadValue, "the export holds the tenant %s", m.Tenant).WithField("tenant")
 	case id.Check(id.Tenant, tenant) != nil: // no other route would accept it
 		return problem.New(problem.NotAnExport, "the id of the export's tenant is malformed")
-	case strings.TrimSpace(name) == "" || len(name) > maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl):
+	case strings.TrimSpace(name) == "" || len(name) > maxName || !oneline.Valid(name):
 		return problem.New(problem.BadValue, "the tenant's name must be one line of at most %d bytes", maxName).WithField("name")
 	case m.CommandVersion > command.Version:
 		return explain(tenantfile.ErrVersion)

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/account/admin"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/store/command"
@@ -30,8 +31,8 @@ func decodeCursor(text *api.Cursor) (string, error) {
 
 // checkName checks that a name is 1 to 128 bytes of printable text.
 func checkName(field, value string) error {
-	if strings.TrimSpace(value) == "" || len(value) > 128 || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r == 0x7f || r == 0xfffd }) {
-		return problem.New(problem.BadValue, "%s must have 1 to 128 characters", field).WithField(field)
+	if strings.TrimSpace(value) == "" || len(value) > 128 || !oneline.Valid(value) || strings.ContainsRune(value, 0xfffd) {
+		return problem.New(problem.BadValue, "%s must have 1 to 128 characters, and no control characters", field).WithField(field)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/batch"
 	"gatehouse/appliance/kyc/records"
@@ -114,7 +115,7 @@ func uploadName(sent string) string {
 	if name == "." || len(name) > 255 {
 		return "the file"
 	}
-	return name
+	return oneline.Clean(name)
 }
 
 // steadyWriter sends each write at once. Only a write has a deadline, so a response may take any time while

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 	"time"
-	"unicode"
 
 	"gatehouse/appliance"
+	"gatehouse/appliance/base/oneline"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
 )
@@ -67,14 +67,7 @@ func ErrorProblem(err error) Problem {
 
 // OneLine replaces control characters with spaces, so that untrusted text such as a file name cannot break
 // the line or control the terminal.
-func OneLine(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsControl(r) {
-			return ' '
-		}
-		return r
-	}, s)
-}
+func OneLine(s string) string { return oneline.Clean(s) }
 
 // Print writes a value as JSON: indented, or with --jsonl on one line.
 func (c *Call) Print(v any) {

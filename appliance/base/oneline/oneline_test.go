@@ -1,0 +1,23 @@
+package oneline_test
+
+import (
+	"testing"
+
+	"gatehouse/appliance/base/oneline"
+)
+
+func TestOnlyControlsAreRefused(t *testing.T) {
+	for _, c := range "\x00\t\r\n\x1b\x7f\u0085\u009b\u2028\u2029\u202a\u202e\u2066\u2069" {
+		if s := "a" + string(c) + "b"; oneline.Valid(s) || oneline.Clean(s) != "a b" {
+			t.Errorf("%U passes", c)
+		}
+	}
+	if oneline.Valid("\xff") || !oneline.Valid(oneline.Clean("\xff")) {
+		t.Error("invalid UTF-8 passes")
+	}
+	for _, s := range []string{"", `","x":"`, "Zürich\u00a0Süd", "می\u200cخانه\u200f", "東京"} {
+		if !oneline.Valid(s) || oneline.Clean(s) != s {
+			t.Errorf("%q is refused", s)
+		}
+	}
+}
