@@ -33,6 +33,7 @@ func withFileName(form *appliancetest.Body, name string) *appliancetest.Body {
 func TestTextCannotForgeALogLine(t *testing.T) {
 	n, home := tenant(t)
 	all := home.Key(t, access.Roles()[1:]...)
+	logged := len(n.Log()) // other tests share the node
 	for _, name := range []string{"a\r\nforged", "a\x1b[2Jforged", "a\u009b2Jforged", "a\u202eforged", "a\u2028forged"} {
 		all.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": name, "roles": []string{"monitor"}})).Refused(t, "bad-value")
 		a := all.Do(t, "POST", "/v1/clients", appliancetest.JSON(map[string]any{"name": "x", "branch": name, "roles": []string{"monitor"}}))
@@ -71,7 +72,7 @@ func TestTextCannotForgeALogLine(t *testing.T) {
 		!strings.HasPrefix(fmt.Sprint(got[0].Data["file_1"]), `un  ","x":".xml sha256:`) {
 		t.Errorf("the import's events: %+v", got)
 	}
-	for line := range strings.Lines(n.Log()) {
+	for line := range strings.Lines(n.Log()[logged:]) {
 		if !json.Valid([]byte(line)) || !oneline.Valid(strings.TrimSuffix(line, "\n")) || strings.Contains(line, "forged") {
 			t.Errorf("the process log has %.300q", line)
 		}
