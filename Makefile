@@ -63,11 +63,12 @@ install: gatehouse
 build/assets/sums.json: assets
 	@:
 
-# Renders the manual into the archive that the program embeds. A broken link does not stop
-# the build; 'make test' fails on it.
+# Renders the manual and the browser verifier into the archive that the program embeds. A broken
+# link does not stop the build; 'make test' fails on it.
 .PHONY: manual
 manual:
-	@go run ./cmd/generate/manual -lax $(VERSION:%=-version %)
+	@mkdir -p build && go run ./cmd/generate/verifier $(VERSION:%=-version %) build/verifier.html
+	@go run ./cmd/generate/manual -lax $(VERSION:%=-version %) -verifier build/verifier.html
 
 $(MANUAL): manual
 	@:
@@ -99,7 +100,7 @@ release: assets manual
 	export RELEASE=$(RELEASE) VERSION=$$(says gatehouse) GLIBC=$$(says 'needs glibc') SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct); \
 	for kind in deb rpm; do go run $(NFPM) package --config installer/package/nfpm.yaml --packager $$kind --target $(RELEASE); done
 	PACKAGES=$(abspath $(RELEASE)) go test -count 1 -run TestPackage ./installer
-	go run ./cmd/release bundle $(RELEASE)/gatehouse $(RELEASE)/*.deb $(RELEASE)/*.rpm $(RELEASE)/licences $(RELEASE)/manual.tar.gz LICENSE NOTICE $(RELEASE)/release-notes.md appliance/ops/health/monitoring/*.yml appliance/ops/health/monitoring/*.json
+	go run ./cmd/release bundle $(RELEASE)/gatehouse $(RELEASE)/*.deb $(RELEASE)/*.rpm $(RELEASE)/licences $(RELEASE)/manual.tar.gz $(RELEASE)/share/doc/gatehouse/manual/audit/verifier.html LICENSE NOTICE $(RELEASE)/release-notes.md appliance/ops/health/monitoring/*.yml appliance/ops/health/monitoring/*.json
 	@if grep -q '^pack starter,' <<<"$$($(RELEASE)/gatehouse models list)"; then \
 		echo "WARNING: this release has the model pack 'starter', whose liveness model refuses many live faces; build it with MODELS=DIR" >&2; fi
 

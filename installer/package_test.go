@@ -52,6 +52,7 @@ func TestPackage(t *testing.T) {
 		root + "/usr/share/doc/gatehouse/README.md", root + "/usr/share/doc/gatehouse/docs/release-notes.md",
 		root + "/usr/share/doc/gatehouse/manual/runbook.html", root + "/usr/share/doc/gatehouse/manual/operations/install.html",
 		root + "/usr/share/doc/gatehouse/manual/manual.css", root + "/usr/share/doc/gatehouse/manual/search-index.js",
+		root + "/usr/share/doc/gatehouse/manual/audit/verifier.html",
 		root + "/usr/share/man/man1/gatehouse.1.gz", root + "/usr/share/man/man1/gatehouse-backup-verify.1.gz",
 		root + "/usr/share/bash-completion/completions/gatehouse", root + "/usr/share/zsh/vendor-completions/_gatehouse",
 		root + "/usr/share/fish/vendor_completions.d/gatehouse.fish"} {
