@@ -14,3 +14,6 @@ var (
 	CheckGPUs = Server.checkGPUs
 	ParseGPUs = parseGPUs
 )
+
+// LookupGroups resolves the value of SupplementaryGroups=.
+var LookupGroups = lookupGroups

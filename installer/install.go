@@ -69,12 +69,13 @@ type Installation struct {
 	KeyFile string   // if empty, the node remembers the path
 	Writes  []string // other directories that the node writes to
 	Reads   []string // other files that it reads
+	PINFile string   // of the HSM, if the node has one
 	GPU     GPUSetup
 	// NewConfig, if not empty, replaces the text of the existing configuration file.
 	NewConfig string
 	// Join joins a cluster as the service's user, before the service starts. If it is nil, the node creates a
 	// new cluster.
-	Join func(ctx context.Context, uid, gid int) error
+	Join func(context.Context, *syscall.Credential) error
 	// Restore, if not nil, fills the node from a backup before the service starts.
 	Restore *Restore
 	Run     RunFunc
@@ -174,7 +175,7 @@ func (i *Installation) Steps() ([]Step, error) {
 		return nil, err
 	}
 	for _, more := range []func() ([]Step, error){
-		i.userSteps, i.packSteps, i.fileSteps, i.packRemovalSteps, i.directorySteps, i.restoreSteps, i.serviceSteps,
+		i.userSteps, i.packSteps, i.fileSteps, i.packRemovalSteps, i.directorySteps, i.pinSteps, i.restoreSteps, i.serviceSteps,
 	} {
 		s, err := more()
 		if err != nil {
@@ -351,11 +352,11 @@ func (i *Installation) chownStep(path string) Step {
 func (i *Installation) serviceSteps() (steps []Step, err error) {
 	if i.Join != nil {
 		steps = append(steps, Step{"join the cluster", func(ctx context.Context) error {
-			uid, gid, err := i.lookupServiceIDs()
+			as, err := i.serviceCredential(ctx)
 			if err != nil {
 				return err
 			}
-			return i.Join(ctx, uid, gid)
+			return i.Join(ctx, as)
 		}})
 	}
 	if _, err := os.Lstat(i.path(enabledLink)); errors.Is(err, fs.ErrNotExist) || i.Restore != nil { // a restore disables the service first

@@ -9,7 +9,6 @@ import (
 	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"unicode"
@@ -61,7 +60,7 @@ func (i *Installation) restoreSteps() (steps []Step, err error) {
 		}
 	}
 	return append(steps, Step{"restore the backup into " + i.Data + " as the user " + User, func(ctx context.Context) error {
-		as, err := i.serviceCredential(shared)
+		as, err := i.serviceCredential(ctx, shared...)
 		if err != nil {
 			return err
 		}
@@ -103,30 +102,6 @@ func (l Layout) hasGroup(gid uint32) bool {
 	}
 	b, _ := os.ReadFile(l.path("/etc/group")) // without the file there is no group
 	return strings.Contains(string(b), ":"+id+":")
-}
-
-// serviceCredential returns the user and the groups with which systemd will start the service.
-func (l Layout) serviceCredential(shared []uint32) (*syscall.Credential, error) {
-	uid, gid, err := l.lookupServiceIDs()
-	if err != nil {
-		return nil, err
-	}
-	as := &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid), Groups: slices.Clone(shared)}
-	if l.Root != "" {
-		return as, nil
-	}
-	groups, err := (&user.User{Username: User, Gid: strconv.Itoa(gid)}).GroupIds()
-	if err != nil {
-		return nil, fmt.Errorf("list the groups of the user %s: %w", User, err)
-	}
-	for _, g := range groups {
-		n, err := strconv.ParseUint(g, 10, 32)
-		if err != nil {
-			return nil, err
-		}
-		as.Groups = append(as.Groups, uint32(n))
-	}
-	return as, nil
 }
 
 // backupDropIn returns the text of backupPaths, which is empty if the backup has no folders.

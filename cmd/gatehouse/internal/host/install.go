@@ -240,6 +240,7 @@ func (in *installFlags) configure(c *cli.Call, i *installer.Installation) error 
 		}
 	})
 	i.Config, i.Data, i.KeyFile = exampleConfig(settings, values), in.config.Data, in.config.SealFile
+	i.PINFile = in.config.HSM.PINFile
 	i.GPU.Access, i.GPU.NeedsPack = in.setting("runtime") != "", in.setting("runtime") == installer.CUDAPack
 	if i.KeyFile == "" && node == nil {
 		i.KeyFile = i.Data + ".seal" // the node's default
@@ -370,7 +371,7 @@ func (in *installFlags) prepareJoin(c *cli.Call, i *installer.Installation) erro
 		_, err := detectHostAddress()
 		return fmt.Errorf("%w: requires --peer HOST:PORT, at which the other nodes reach this one: %v", cli.ErrUsage, err)
 	}
-	i.Join = func(ctx context.Context, uid, gid int) error {
+	i.Join = func(ctx context.Context, as *syscall.Credential) error {
 		args := []string{"cluster", "join", in.token, "--data", i.Data, "--seal-file", i.KeyFile, "--peer", in.config.Peer, "--name", in.config.Name}
 		args = append(args, cli.HSMArgs(in.config.HSM)...)
 		if in.config.PeerListen != "" {
@@ -378,7 +379,7 @@ func (in *installFlags) prepareJoin(c *cli.Call, i *installer.Installation) erro
 		}
 		cmd := exec.CommandContext(ctx, i.Binary(i.Version), args...)
 		cmd.Dir = "/"
-		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: as}
 		out, err := cmd.CombinedOutput()
 		said := errors.New(strings.TrimPrefix(strings.TrimSpace(string(out)), "gatehouse: "))
 		switch exit := (*exec.ExitError)(nil); {
