@@ -65,6 +65,7 @@ func TestStandbyCommands(t *testing.T) {
 	testwait.Until(t, func() bool {
 		return strings.Contains(gatehouse(t, "standby", "status", "--data", dir).stdout, "damaged")
 	}, log.String)
+	expect(1, "'gatehouse standby status --data", "doctor", "--config", saveFile(t, "standby.yaml", []byte("data: "+dir+"\nlisten: "+address+"\n")))
 	expect(4, "two platform administrators", "standby", "promote", "--data", dir)
 	expect(2, "--old-site", "standby", "approve", "--data", dir, "--profile", s.profile("first"))
 	expect(0, "A second", "standby", "approve", "--data", dir, "--old-site", "isolated", "--profile", s.profile("first"))

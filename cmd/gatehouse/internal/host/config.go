@@ -46,7 +46,9 @@ Example:
   gatehouse config check && systemctl restart gatehouse`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			syntaxOnly := fs.Bool("syntax-only", false, "check only the syntax, for example of a file for another server")
-			return func(_ context.Context, c *cli.Call, args []string) error { return checkConfig(c, args, *syntaxOnly) }
+			return func(ctx context.Context, c *cli.Call, args []string) error {
+				return checkConfig(ctx, c, args, *syntaxOnly)
+			}
 		},
 	}, {
 		Name: "config show", Args: "[FILE]", Plain: true, Summary: "show a node's settings and where each comes from",

@@ -2,6 +2,7 @@ package host
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -27,7 +28,7 @@ type checkedConfig struct {
 	Warnings   []mistake `json:"warnings,omitempty"`
 }
 
-func checkConfig(c *cli.Call, args []string, syntaxOnly bool) error {
+func checkConfig(ctx context.Context, c *cli.Call, args []string, syntaxOnly bool) error {
 	r, err := configFlagsForArgs(args)
 	if err != nil {
 		return err
@@ -39,7 +40,7 @@ func checkConfig(c *cli.Call, args []string, syntaxOnly bool) error {
 	}
 	result, warnings := checkedConfig{File: r.file, SyntaxOnly: syntaxOnly || isInImage(r.file)}, &ConfigError{file: r.file}
 	if !result.SyntaxOnly {
-		if result.User, err = r.becomeNodeUser(); err != nil {
+		if result.User, err = r.becomeNodeUser(ctx); err != nil {
 			return fmt.Errorf("cannot check as the node's user: %w; run the command as that user", err)
 		}
 		refused, warned := r.config.Preflight()
@@ -129,7 +130,7 @@ func checkGPUsExist(gpus []onnx.Device) error {
 
 // becomeNodeUser gives up root for the user that runs the node, and returns that user's name:
 // root can read a key that the node cannot. For any other caller it does nothing.
-func (r *runFlags) becomeNodeUser() (string, error) {
+func (r *runFlags) becomeNodeUser(ctx context.Context) (string, error) {
 	if os.Getuid() != 0 {
 		return "", nil
 	}
@@ -138,6 +139,13 @@ func (r *runFlags) becomeNodeUser() (string, error) {
 		return "", nil
 	}
 	groups, _ := u.GroupIds() // a user without an entry has only its primary group
+	if u.Username == installer.User {
+		granted, err := installer.Layout{}.UnitGroups(ctx)
+		if err != nil {
+			return "", err
+		}
+		groups = append(groups, granted...)
+	}
 	var ids []int
 	for _, s := range append([]string{u.Uid, u.Gid}, groups...) {
 		id, err := strconv.Atoi(s)

@@ -10,10 +10,12 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/client"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/installer"
@@ -32,9 +34,12 @@ If the settings name a GPU, it also checks NVIDIA's driver, the module nvidia-uv
 device files, the service's access to them, each GPU's compute capability and memory,
 and the CUDA pack. To check a GPU before you install anything, name it with --device.
 
+If the settings name an HSM, it checks the library, the token and the PIN file, without
+logging in. Run as root, it does so with the permissions of the node's user.
+
 If a node runs here, the last rows show its own health and that of its cluster. For the
 details, the profile must have the key of an administrator, or of a client with the role
-monitor.
+monitor. On a standby, the last row shows whether it follows the backup.
 
 The command reads the settings from /etc/gatehouse/gatehouse.yaml, or from the file
 given with --config. It measures the disk speed for up to a second, by writing a small
@@ -67,14 +72,18 @@ Examples:
 				}
 				all := append(s.Check(ctx), checkModels(r.call))
 				all = append(all, r.checkRuntime()...)
-				all = append(all, r.checkHSM(ctx)...)
 				if *device == "" && len(s.GPUs) > 0 && r.call.CUDA.Pack == "" { // --device alone asks only about the GPU
 					all = append(all, installer.Check{Name: "CUDA pack", Verdict: installer.Fail, Found: "device names a GPU, but runtime is not set",
 						Remedy: "run 'gatehouse install --runtime FILE' with the CUDA pack of this release, or set runtime to its path"})
 				}
-				if s.IsRunning() || c.Node.Server != "" {
-					all = append(all, r.checkNode(ctx, c)...)
+				var running []installer.Check
+				switch {
+				case c.Node.Server == "" && s.IsRunning() && datadir.IsStandby(r.config.Data):
+					running = append(running, r.checkRunningStandby(ctx))
+				case c.Node.Server != "" || s.IsRunning():
+					running = r.checkNode(ctx, c)
 				}
+				all = slices.Concat(all, r.checkHSM(ctx), running) // checkHSM gives up root, so it runs last
 				showChecks(c, all)
 				if installer.AnyFailed(all) {
 					c.Exit = cli.ExitFailure
