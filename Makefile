@@ -3,7 +3,7 @@
 # make cluster  start three nodes on this machine and kill the leader
 # make test     run everything that CI runs
 # make quick    lint and test only what changed
-# make field    install and upgrade the packages on three servers (needs root)
+# make field    install, upgrade and use the packages on bare servers (needs root)
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := gatehouse
@@ -264,19 +264,38 @@ bench-spike bench-soak: bench-%: gatehouse
 cluster: gatehouse
 	go run ./cmd/chaos cluster
 
-# Installs the package on three fresh servers, forms a cluster, then upgrades and rolls back
-# while verifications run. It needs root, because each server boots its own Debian on an
-# isolated network.
-field:
-	@[ "$$(id -u)" = 0 ] || { echo 'make field boots three servers, for which it needs root' >&2; exit 1; }
-	@sh cmd/deps.sh field
-	@mkdir -p build/field
-	@[ -e build/field/key ] || go run ./cmd/release keygen field.test build/field/key
-	@{ echo 1; cat build/field/key.pub; } >build/field/keys
-	$(MAKE) release KEYS=build/field/keys RELEASE=build/field/now
+# Tries the packages as a bank uses them. It needs root, because each server boots its own Debian
+# on an isolated network. Each part is also a target of its own.
+.PHONY: field-install field-release field-packages
+field: field-install field-release
+
+# Installs this release on three fresh servers, then upgrades and rolls back while verifications run.
+field-install: field-packages
 	$(MAKE) release KEYS=build/field/keys RELEASE=build/field/next VERSION=99.0.0
 	go run ./cmd/release sign build/field/key build/field/next/gatehouse-99.0.0.bundle
 	go run ./cmd/chaos field --binary build/field/now/gatehouse
+
+# Upgrades a cluster of the previous release, uses the new features, and loses its site.
+field-release: field-packages build/field/before
+	go run ./cmd/chaos release --binary build/field/now/gatehouse
+
+field-packages: build/field/keys
+	@[ "$$(id -u)" = 0 ] || { echo 'make field boots servers, for which it needs root' >&2; exit 1; }
+	@sh cmd/deps.sh field
+	$(MAKE) release KEYS=build/field/keys RELEASE=build/field/now
+	go run ./cmd/release sign build/field/key build/field/now/*.bundle
+
+build/field/keys:
+	@mkdir -p $(@D)
+	@[ -e $(@D)/key ] || go run ./cmd/release keygen field.test $(@D)/key
+	@{ echo 1; cat $(@D)/key.pub; } >$@
+
+# The package of the previous release (store/earlier), built once by its own Makefile.
+build/field/before: build/field/keys store/earlier/earlier.go
+	@rm -rf $@ $@.source && mkdir $@.source
+	git archive $$(sed -n 's/.*Version[0-9]* = "\([0-9a-f]*\)".*/\1/p' store/earlier/earlier.go | tail -1) | tar -x -C $@.source
+	ORT_DISABLE_TELEMETRY=1 $(MAKE) -C $@.source release KEYS=$(abspath $<)
+	@mkdir $@ && mv $@.source/build/release/*.deb $@ && rm -rf $@.source
 
 # 'make chaos' takes an hour and a half on two cores, and an estimated hour more for chaos-standby.
 # Each part is also a target of its own.

@@ -53,7 +53,7 @@ func run(ctx context.Context) error {
 	flag.IntVar(&s.visits, "visits", 1, "standby: each customer has `N` of the sessions, and only the first keeps pictures, which are slow to copy")
 	flag.StringVar(&s.doc, "doc", "", "three, standby: write what was found into this `FILE`")
 	flag.StringVar(&s.releases, "releases", "build/field",
-		"field: this release in DIR/now, another one in DIR/next, and a bare server in `DIR`/debian, which is made")
+		"field, release: the packages are in `DIR`/before, DIR/now and DIR/next; a bare server is made in DIR/bookworm")
 	flag.Parse()
 	what := flag.Arg(0)
 	if what != "" { // flags may also follow the subcommand
@@ -62,8 +62,8 @@ func run(ctx context.Context) error {
 		}
 	}
 	if flag.NArg() > 0 || s.kills < 1 || s.rounds < 0 || s.minutes < 1 || s.sessions < 1 || s.visits < 1 || s.sessions%s.visits != 0 ||
-		!slices.Contains([]string{"", "cluster", "failover", "field", "standby", "three", "upgrade"}, what) {
-		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field [--releases DIR]|upgrade|three " +
+		!slices.Contains([]string{"", "cluster", "failover", "field", "release", "standby", "three", "upgrade"}, what) {
+		return errors.New("usage: go run ./cmd/chaos [--kills N] [--seed N] [--keep DIR] [cluster|failover|field|release [--releases DIR]|upgrade|three " +
 			"[--rounds N] [--minutes N] [--nemesis NAMES] [--doc FILE]|standby [--sessions N] [--visits N] [--doc FILE]]")
 	}
 	for _, path := range []*string{&s.binary, &s.dir} {
@@ -96,7 +96,8 @@ func run(ctx context.Context) error {
 		return os.RemoveAll(s.dir)
 	}
 	f := &figures{dir: s.figures}
-	measures := map[string]func(context.Context, *figures) error{"failover": s.failover, "field": s.installTest, "standby": s.standby, "upgrade": s.upgrade}
+	measures := map[string]func(context.Context, *figures) error{"failover": s.failover, "standby": s.standby, "upgrade": s.upgrade,
+		"field": s.onServers((*trial).install), "release": s.onServers((*trial).release)}
 	if measure := measures[what]; measure != nil {
 		if err := errors.Join(measure(ctx, f), f.err); err != nil {
 			if ctx.Err() != nil { // interrupted: nothing to inspect

@@ -12,6 +12,7 @@ import (
 )
 
 // Debian creates a bare server's root file system in dir, unless it exists. It fetches packages as apt does.
+// Beyond the base system, the server has only systemd and SoftHSM.
 func Debian(ctx context.Context, dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
@@ -28,7 +29,7 @@ func Debian(ctx context.Context, dir string) error {
 		return err
 	}
 	// Its mounts disappear with its namespace, however it exits.
-	c := exec.CommandContext(ctx, program, "--variant=minbase", "--include=systemd-sysv,dbus", "bookworm", temp)
+	c := exec.CommandContext(ctx, program, "--variant=minbase", "--include=systemd-sysv,dbus,softhsm2", "bookworm", temp)
 	c.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS, Setpgid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
 	c.WaitDelay = time.Second

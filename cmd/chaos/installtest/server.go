@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	"gatehouse/cmd/chaos/testbed"
 	"gatehouse/installer"
@@ -32,15 +33,16 @@ type Server struct {
 	Name, Address string
 	machine       *testbed.Machine
 	root          string // its "/", as this host sees it
+	shares        []testbed.Share
 }
 
 // Boot boots a bare server from the files in dir.
-func Boot(ctx context.Context, l *testbed.Bed, dir string, n int) (*Server, error) {
+func Boot(ctx context.Context, l *testbed.Bed, dir string, n int, shares ...testbed.Share) (*Server, error) {
 	m, err := l.AddMachine(ctx, diskSize)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{Name: fmt.Sprintf("idv-%d", n), Address: m.Addr().String(), machine: m, root: m.Data()}
+	s := &Server{Name: fmt.Sprintf("idv-%d", n), Address: m.Addr().String(), machine: m, root: m.Data(), shares: shares}
 	if out, err := exec.CommandContext(ctx, "cp", "-a", dir+"/.", s.root).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("cp: %w: %s", err, out)
 	}
@@ -54,7 +56,7 @@ func Boot(ctx context.Context, l *testbed.Bed, dir string, n int) (*Server, erro
 
 // Start powers on a server that is off.
 func (s *Server) Start(ctx context.Context) (err error) {
-	s.System, err = s.machine.Boot(ctx)
+	s.System, err = s.machine.Boot(ctx, s.shares...)
 	return err
 }
 
@@ -66,6 +68,21 @@ func (s *Server) Put(name string, b []byte) error {
 // Read reads a file on the server.
 func (s *Server) Read(name string) ([]byte, error) { return os.ReadFile(filepath.Join(s.root, name)) }
 
+// URL returns the address of the node's API.
+func (s *Server) URL() string { return "https://" + s.Address + ":8443" }
+
+// Certificate returns the certificate of the node's API in PEM.
+func (s *Server) Certificate() ([]byte, error) { return s.Read("var/lib/gatehouse/tls/cert.pem") }
+
+// SaveJournal writes the service's log to the file NAME.log in dir.
+func (s *Server) SaveJournal(ctx context.Context, dir string) error {
+	out, err := s.Run(ctx, "journalctl", "--no-pager", "--output=short-iso", "--unit=gatehouse")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, s.Name+".log"), []byte(out), 0o600)
+}
+
 // runJSON runs a command and decodes its JSON output.
 func runJSON[T any](ctx context.Context, s *Server, args ...string) (v T, err error) {
 	out, err := s.Run(ctx, append(append([]string{"gatehouse"}, args...), "--json")...)
@@ -75,26 +92,42 @@ func runJSON[T any](ctx context.Context, s *Server, args ...string) (v T, err er
 	return v, err
 }
 
-// Install installs the package and the service. The node founds a cluster or, with an invitation token, joins
-// one.
-func (s *Server) Install(ctx context.Context, deb []byte, token string) error {
+// DropIn adds lines to the service's unit, as 'systemctl edit gatehouse' does.
+func (s *Server) DropIn(ctx context.Context, name string, lines ...string) error {
+	dir := filepath.Join(s.root, "etc/systemd/system/gatehouse.service.d")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join(dir, name+".conf"), []byte("[Service]\n"+strings.Join(lines, "\n")+"\n"), 0o644); err != nil {
+		return err
+	}
+	_, err := s.Run(ctx, "systemctl", "daemon-reload")
+	return err
+}
+
+// InstallPackage installs the package, which starts nothing.
+func (s *Server) InstallPackage(ctx context.Context, deb []byte) error {
 	if err := s.Put("gatehouse.deb", deb); err != nil {
 		return err
 	}
-	if _, err := s.Run(ctx, "apt-get", "install", "-y", "./gatehouse.deb"); err != nil {
+	if _, err := s.Run(ctx, "sh", "-c", "apt-get install -y ./gatehouse.deb && rm gatehouse.deb"); err != nil {
 		return err
 	}
 	// The run has only specimens to verify. A drop-in leaves the configuration as a bank has it.
-	const dropIn = "/etc/systemd/system/gatehouse.service.d"
-	if _, err := s.Run(ctx, "sh", "-c", "mkdir -p "+dropIn+` && printf '[Service]\nEnvironment=GATEHOUSE_ACCEPT_SPECIMENS=1\n' >`+
-		dropIn+"/specimens.conf"); err != nil {
+	return s.DropIn(ctx, "specimens", "Environment=GATEHOUSE_ACCEPT_SPECIMENS=1 ORT_DISABLE_TELEMETRY=1")
+}
+
+// Install installs the package and the service, with the given flags of 'gatehouse install'. The node founds a
+// cluster or, with an invitation token, joins one.
+func (s *Server) Install(ctx context.Context, deb []byte, token string, flags ...string) error {
+	if err := s.InstallPackage(ctx, deb); err != nil {
 		return err
 	}
 	if token != "" {
-		_, err := s.Run(ctx, "gatehouse", "install", "--join", token)
+		_, err := s.Run(ctx, append([]string{"gatehouse", "install", "--join", token}, flags...)...)
 		return err
 	}
-	installed, err := runJSON[struct{ Setup string }](ctx, s, "install")
+	installed, err := runJSON[struct{ Setup string }](ctx, s, append([]string{"install"}, flags...)...)
 	if err == nil && installed.Setup == "" {
 		err = errors.New("the installation has printed no setup code")
 	}
@@ -183,6 +216,6 @@ func (s *Server) Current() (string, error) { return installer.Layout{Root: s.roo
 
 // Release returns the release that the node is running.
 func (s *Server) Release(ctx context.Context) (string, error) {
-	at, err := runJSON[struct{ Version string }](ctx, s, "status", "--server", "https://"+s.Address+":8443")
+	at, err := runJSON[struct{ Version string }](ctx, s, "status", "--server", s.URL())
 	return at.Version, err
 }

@@ -2,12 +2,7 @@ package sitetest
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"io"
@@ -105,16 +100,7 @@ func (a *archive) startGateway(ctx context.Context, dir string) error {
 
 // serveTLS forwards the endpoint's HTTPS port to the gateway's socket, and returns its certificate in PEM.
 func (a *archive) serveTLS(socket string) (string, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return "", err
-	}
-	template := &x509.Certificate{IPAddresses: []net.IP{a.Addr().AsSlice()}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 0, 7)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		return "", err
-	}
-	l, err := a.Listen(443)
+	l, certificate, err := a.ListenTLS(443)
 	if err != nil {
 		return "", err
 	}
@@ -125,9 +111,8 @@ func (a *archive) serveTLS(socket string) (string, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", socket)
 		}},
 	}}
-	secure := tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}})
-	go func() { _ = a.front.Serve(secure) }() // returns when the server is closed
-	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), nil
+	go func() { _ = a.front.Serve(l) }() // returns when the server is closed
+	return certificate, nil
 }
 
 func (a *archive) close() (err error) {

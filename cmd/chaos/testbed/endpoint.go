@@ -2,6 +2,12 @@ package testbed
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -9,6 +15,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -49,6 +56,24 @@ func (p *Endpoint) Listen(port uint16) (l net.Listener, err error) {
 		return err
 	})
 	return l, err
+}
+
+// ListenTLS is Listen with a new self-signed certificate for the endpoint's address, which it returns in PEM.
+func (p *Endpoint) ListenTLS(port uint16) (l net.Listener, certificate string, err error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, "", err
+	}
+	template := &x509.Certificate{IPAddresses: []net.IP{p.address.AsSlice()}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(0, 0, 7)}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+	if err != nil {
+		return nil, "", err
+	}
+	if l, err = p.Listen(port); err != nil {
+		return nil, "", err
+	}
+	l = tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}})
+	return l, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})), nil
 }
 
 // inNamespace runs do in a network namespace. The sockets that it creates stay there.

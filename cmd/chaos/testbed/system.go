@@ -24,8 +24,12 @@ type System struct {
 	init string // the host PID of its first process
 }
 
+// Share is a directory of this host that a system mounts at Path. Several systems may mount it, as they would a
+// file server's. Network faults do not affect it.
+type Share struct{ Dir, Path string }
+
 // Boot boots the system that the caller has put on the machine's disk. It needs systemd-nspawn.
-func (m *Machine) Boot(ctx context.Context) (*System, error) {
+func (m *Machine) Boot(ctx context.Context, shares ...Share) (*System, error) {
 	for _, program := range []string{"systemd-nspawn", "nsenter", "unshare"} {
 		if _, err := find(program); err != nil {
 			return nil, err
@@ -41,11 +45,14 @@ func (m *Machine) Boot(ctx context.Context) (*System, error) {
 		}
 	}
 	// The first shell joins the cgroups. A PID namespace dies with its first process.
-	p, err := m.Start(ctx, Command{Argv: []string{"/bin/sh", "-c", `for dir in $GROUPS; do echo $$ >"$dir/cgroup.procs" || exit 1; done; exec "$@"`, "sh",
+	argv := []string{"/bin/sh", "-c", `for dir in $GROUPS; do echo $$ >"$dir/cgroup.procs" || exit 1; done; exec "$@"`, "sh",
 		"unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
 		"systemd-nspawn", "--quiet", "--boot", "--directory=" + m.Data(), "--machine=" + m.namespace, "--register=no", "--keep-unit",
-		"--network-namespace-path=" + filepath.Join(namespaces, m.namespace), "--resolv-conf=off", "--timezone=off"},
-		Env: []string{"GROUPS=" + strings.Join(groups, " ")}})
+		"--network-namespace-path=" + filepath.Join(namespaces, m.namespace), "--resolv-conf=off", "--timezone=off"}
+	for _, share := range shares {
+		argv = append(argv, "--bind="+share.Dir+":"+share.Path)
+	}
+	p, err := m.Start(ctx, Command{Argv: argv, Env: []string{"GROUPS=" + strings.Join(groups, " ")}})
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +95,8 @@ func (s *System) Run(ctx context.Context, args ...string) (string, error) {
 		return "", err
 	}
 	c := exec.CommandContext(ctx, nsenter, append([]string{"--target", s.init, "--all", "--wdns=/root"}, args...)...)
-	c.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive"}
+	c.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive",
+		"ORT_DISABLE_TELEMETRY=1"}
 	c.WaitDelay = time.Second
 	var out, said bytes.Buffer
 	c.Stdout, c.Stderr = &out, &said
