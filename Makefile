@@ -160,6 +160,7 @@ generate:
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
 	go run $(ESBUILD) ui/verifier/script/page.ts ui/verifier/script/worker.ts --bundle --format=iife --target=es2022 --log-level=warning --outdir=ui/verifier
 	go run $(ESBUILD) appliance/web/capture/journey/camera.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=appliance/web/capture/journey/camera.js
+	go run ./cmd/generate/summaries
 	@$(MAKE) --no-print-directory -s references
 
 # Writes the manual's references from the program's own definitions.
@@ -172,6 +173,7 @@ GENERATED += appliance/web/capture/journey/camera.js
 GENERATED += cmd/generate/manual/site/search.js
 GENERATED += $(patsubst %,docs/reference/%.md,commands roles signals reason-codes settings metrics)
 GENERATED += ui/verifier/page.js ui/verifier/worker.js
+GENERATED += docs/evaluate/accuracy.md docs/evaluate/performance.md $(wildcard docs/evaluate/plots/*.svg)
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
@@ -218,46 +220,50 @@ eval-clients: gatehouse
 eval-screening: gatehouse
 	go run ./cmd/eval screening --doc docs/evaluate/accuracy.md
 
+# Each benchmark rewrites its section of the page, its figures, the summary and the plots.
+PERFORMANCE := --doc docs/evaluate/performance.md
+
 bench: gatehouse
-	go run ./cmd/eval speed
-	go run ./cmd/eval service
-	go run ./cmd/eval console
-	go run ./cmd/eval statistics
-	go run ./cmd/eval growth
-	go run ./cmd/eval keys
-	go run ./cmd/eval tiers
-	go run ./cmd/eval backup
+	go run ./cmd/eval speed $(PERFORMANCE)
+	go run ./cmd/eval service $(PERFORMANCE)
+	go run ./cmd/eval console $(PERFORMANCE)
+	go run ./cmd/eval statistics $(PERFORMANCE)
+	go run ./cmd/eval growth $(PERFORMANCE)
+	go run ./cmd/eval keys $(PERFORMANCE)
+	go run ./cmd/eval tiers $(PERFORMANCE)
+	go run ./cmd/eval backup $(PERFORMANCE)
 
 # Drives the console in a browser by keyboard, and measures a queue of 100,000 open cases.
 bench-console: gatehouse
-	go run ./cmd/eval console
+	go run ./cmd/eval console $(PERFORMANCE)
 
 # Compares the 1:N search with FAISS, hnswlib, usearch and coder/hnsw, at 100,000 and
 # 1,000,000 faces.
 bench-gallery: gatehouse
 	cd cmd/eval/peers && go build -trimpath -buildvcs=false -o ../../../build/bench/hnswpeer ./hnsw
-	go run ./cmd/eval gallery
-	go run ./cmd/eval graph
+	go run ./cmd/eval gallery $(PERFORMANCE)
+	go run ./cmd/eval graph $(PERFORMANCE)
 
 # Appends, searches, exports, verifies and forwards a million audit events.
 bench-audit: gatehouse
-	go run ./cmd/eval audit
+	go run ./cmd/eval audit $(PERFORMANCE)
 
 # Compares replicated writes on three nodes with etcd and, if it is installed, rqlite.
 bench-cluster: assets
 	cd cmd/eval/peers && go build -o ../../../build/bench/etcdpeer .
-	go run ./cmd/eval cluster
+	go run ./cmd/eval cluster $(PERFORMANCE)
 
 # Measures a restart, and the join of an empty node, with a million sessions that have one
 # template each. Takes an hour and 60 GB of disk.
 bench-scale: gatehouse
-	go run ./cmd/eval scale
+	go run ./cmd/eval scale $(PERFORMANCE)
 
 # Send a node on this machine ten times its normal load (five minutes), or its rated load for
-# two hours. DURATION=10m shortens a run. The soak writes its samples to build/soak.csv.
+# two hours. DURATION=10m shortens a run, which then leaves the page alone.
+# The soak writes its samples to build/soak.csv.
 .PHONY: bench-spike bench-soak
 bench-spike bench-soak: bench-%: gatehouse
-	go run ./cmd/eval $* $(if $(DURATION),--duration $(DURATION))
+	go run ./cmd/eval $* $(if $(DURATION),--duration $(DURATION),$(PERFORMANCE))
 
 # Forms a new three-node cluster, runs verifications on every node and kills the leader.
 # The last line of the output reports any loss.

@@ -44,10 +44,10 @@ var mayImport = map[string][]string{
 	"ui/chromium/tabtest": {"ui", "store"},
 
 	"cmd/gatehouse": {"", "appliance", "installer", "engine", "store"},
-	"cmd/assets":    {"engine"},                                            // writes the packs that the engine reads
-	"cmd/release":   {"", "installer"},                                     // builds the release bundles
-	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},     // the audit verifier as WebAssembly
-	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier"}, // generates code and pages from the specifications
+	"cmd/assets":    {"engine"},                                                                // writes the packs that the engine reads
+	"cmd/release":   {"", "installer"},                                                         // builds the release bundles
+	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},                         // the audit verifier as WebAssembly
+	"cmd/generate":  {"appliance", "store", "ui/printable", "ui/verifier", "cmd/eval/summary"}, // generates code and pages from the specifications
 	"cmd/eval":      {"", "appliance", "engine", "engine/specimen/forgery", "engine/specimen/head", "cluster", "store", "ui/chromium"},
 	"cmd/chaos":     {"appliance", "installer", "cmd/eval/past", "store/backup", "store/disk/killpoint", "store/earlier"}, // kills the real binary
 }

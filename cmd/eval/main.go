@@ -41,6 +41,7 @@ import (
 	"gatehouse/cmd/eval/service"
 	"gatehouse/cmd/eval/speed"
 	"gatehouse/cmd/eval/statistics"
+	"gatehouse/cmd/eval/summary"
 	"gatehouse/cmd/eval/tiers"
 )
 
@@ -139,15 +140,17 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 	return 0
 }
 
-// updateDocs writes the tables of a run into page, and its figures into the data file beside it.
+// updateDocs writes the tables of a run into page, and its figures into the data file beside it. The summaries and
+// plots then follow from that file.
 func updateDocs(r *figure.Report, page, command string) error {
 	hardware, now := fmt.Sprintf("%d cores of %s", runtime.NumCPU(), machine.CPUModel()), time.Now()
-	if command != "accuracy" { // this command writes the top of its page itself
-		if err := r.UpdatePage(page, command, hardware, now); err != nil {
-			return err
-		}
+	if err := r.UpdatePage(page, command, hardware, now); err != nil {
+		return err
 	}
-	return r.UpdateData(filepath.Dir(page), command, hardware, now)
+	if err := r.UpdateData(filepath.Dir(page), command, hardware, now); err != nil {
+		return err
+	}
+	return summary.Write(filepath.Dir(page))
 }
 
 // flags holds the flags of all commands.
@@ -258,7 +261,8 @@ func (f *flags) set() *flag.FlagSet {
 			"typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed, "+
 			"again or million; of speed stages, peer, throughput, overhead, decoding or program; of challenge tuning, "+
 			"the people who are otherwise left out")
-	fs.StringVar(&f.doc, "doc", "", "also write the tables into the command's section of this Markdown `FILE`, and the figures into figures.txt beside it")
+	fs.StringVar(&f.doc, "doc", "",
+		"also write the tables into the command's section of this Markdown `FILE`, the figures into figures.txt beside it, and the summaries and plots")
 	fs.BoolVar(&f.fresh, "fresh", false, "make all templates anew instead of using the kept ones")
 	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones), or every wrong verdict (challenge)")
 	fs.StringVar(&f.binary, "binary", "./gatehouse",

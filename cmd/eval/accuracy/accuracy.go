@@ -3,7 +3,6 @@
 package accuracy
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -70,7 +69,7 @@ func parts() []part {
 type Options struct {
 	Data    string // the folder of the evaluation data
 	Only    string // faces, mrz, print, liveness or trust; "": all
-	Doc     string // a Markdown file for the tables; "": none
+	Doc     string // the page that the caller will update; "": none
 	Fresh   bool   // recompute all templates
 	Verbose bool   // print every misread line
 }
@@ -101,6 +100,7 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 	if e.packs, err = perception.Packs(); err != nil {
 		return err
 	}
+	r.Setup = fmt.Sprintf("model pack %s on ONNX Runtime %s", e.engine.Pack().Name(), e.engine.RuntimeVersion())
 	e.corpus = &faces.Corpus{Engine: e.engine, Data: o.Data, Fresh: o.Fresh, Progress: r.Progress}
 	for _, p := range todo {
 		r.Declare(p.figures...)
@@ -112,9 +112,6 @@ func Run(ctx context.Context, r *figure.Report, o Options) error {
 		if err := p.run(e, ctx); err != nil {
 			return fmt.Errorf("%s: %w", p.needs, err)
 		}
-	}
-	if o.Doc != "" {
-		return e.document(o.Doc)
 	}
 	return nil
 }
@@ -150,33 +147,6 @@ func (e *evaluation) heldOutRates(ctx context.Context) error {
 
 func (e *evaluation) searchCost(ctx context.Context) error {
 	return faces.MeasureCost(ctx, e.Report, e.packs)
-}
-
-// document writes the tables as a page of the manual.
-func (e *evaluation) document(name string) error {
-	var b bytes.Buffer
-	p := e.engine.Pack()
-	fmt.Fprintf(&b, `# Accuracy
-
-Measured by `+"`make eval`"+` with model pack %s on ONNX Runtime %s. That command
-writes this page; do not edit it by hand. It measures the parts; [decisions.md](decisions.md) has whole verifications.
-
-The data sets are public: press photographs of well-known people (LFW), pictures from the web (FairFace),
-studio portraits (Face Research Lab London Set) and specimen documents.
-They differ from your customers, cameras and documents, so measure with your own data before you
-rely on a rate. The data sets are not part of the product. [figures.txt](figures.txt) has every figure with its goal,
-and the [model cards](reference/model-cards.md) have each model's origin and limits.
-`, p.Name(), e.engine.RuntimeVersion())
-	b.WriteString(e.Markdown("##"))
-	if old, err := os.ReadFile(name); err == nil { // keep the sections of the other commands, which follow
-		if before, _, found := bytes.Cut(old, []byte("\n"+figure.MeasuredBy("zones"))); found {
-			b.Write(old[max(0, bytes.LastIndex(before, []byte("\n## "))):])
-		}
-	}
-	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(name, b.Bytes(), 0o644)
 }
 
 // problem joins the findings. It returns "" if there are none.

@@ -11,7 +11,7 @@ const livenessDir = "liveness/minivision_sample"
 
 // liveness reports the models' scores for three frames, which also serve as test vectors.
 func (e *evaluation) liveness(ctx context.Context) error {
-	t := figure.Table{Title: "Liveness, sample", Head: []string{"frame", "truth", "P(live)", "context", "verdict"},
+	t := figure.Table{TerminalOnly: true, Title: "Liveness, sample", Head: []string{"frame", "truth", "P(live)", "context", "verdict"},
 		Note: "Three frames show that the models get their input in the form they were trained on. They say nothing about the error rate."}
 	for _, k := range []struct {
 		name, file, truth string

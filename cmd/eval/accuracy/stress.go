@@ -39,7 +39,8 @@ func (e *evaluation) stress(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t := figure.Table{Title: "MRZ of distorted photographs", Head: []string{"distortion", "right", "check digits correct", "trusted", "trusted and wrong"},
+	t := figure.Table{TerminalOnly: true,
+		Title: "MRZ of distorted photographs", Head: []string{"distortion", "right", "check digits correct", "trusted", "trusted and wrong"},
 		Note: fmt.Sprintf("The %d photographs above, each distorted in %d ways.", len(all), len(ways))}
 	var sum tally
 	for w, way := range ways {

@@ -138,7 +138,7 @@ func (s *measurement) fill(ctx context.Context, all []*decade) (err error) {
 }
 
 func (s *measurement) tellCosts(all []*decade) {
-	t := figure.Table{Title: "Cost of an event as the log grows, in µs of CPU time",
+	t := figure.Table{TerminalOnly: true, Title: "Cost of an event as the log grows, in µs of CPU time",
 		Head: []string{"events in the log", "to append it", "to seal it", "both", "segments sealed"},
 		Note: fmt.Sprintf("Measured over the second half of the events. Append: the whole apply path, from Raft entries in batches of %d to "+
 			"the\nstate's file, committed each %d events. Up to %d events medians of %d logs. Seal: writing the segment files and indexes, and "+
@@ -191,7 +191,7 @@ func (s *measurement) measureDiskUse(ctx context.Context) error {
 		return err
 	}
 	_, free := s.log.cluster.state.Size()
-	t := figure.Table{Title: "The log on the disk", Head: []string{"what", "MB", "events", "bytes an event"},
+	t := figure.Table{TerminalOnly: true, Title: "The log on the disk", Head: []string{"what", "MB", "events", "bytes an event"},
 		Note: fmt.Sprintf("Alone: in one zstd stream, at the level and with the window of the segments. state.db is the file's size; %.0f MB of "+
 			"it are free pages,\nwhich are reused. The openings of commitments are not included.", float64(free)/1e6)}
 	sealed := files[".seg"] + files[".index"]

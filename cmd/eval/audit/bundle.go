@@ -172,7 +172,7 @@ func (s *measurement) proofs(ctx context.Context) error {
 		verified = append(verified, microseconds(time.Since(between)))
 		made = append(made, microseconds(between.Sub(begin)))
 	}
-	t := figure.Table{Title: fmt.Sprintf("Inclusion proofs in a log of %d", h.Size), Head: []string{"what", "p50 µs", "p95 µs"},
+	t := figure.Table{TerminalOnly: true, Title: fmt.Sprintf("Inclusion proofs in a log of %d", h.Size), Head: []string{"what", "p50 µs", "p95 µs"},
 		Note: fmt.Sprintf("Of %d events anywhere in the log. Made from the event and its proof, read from the files and the state, some of it "+
 			"from the page cache.", len(made))}
 	for _, row := range []struct {

@@ -190,7 +190,8 @@ func (s *comparison) rates() figure.Table {
 
 // ratios returns the table of our ratios to the others, each at its best setting.
 func (s *comparison) ratios() figure.Table {
-	t := figure.Table{Title: "Gatehouse relative to the others, each at its best setting", Head: []string{"than", "clients", "writes/s", "p99", "CPU", "bytes"},
+	t := figure.Table{TerminalOnly: true,
+		Title: "Gatehouse relative to the others, each at its best setting", Head: []string{"than", "clients", "writes/s", "p99", "CPU", "bytes"},
 		Note: "Medians of the ratios of each round."}
 	for _, v := range s.rivals[1:] {
 		for _, n := range member.Clients() {

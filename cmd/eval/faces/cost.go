@@ -24,7 +24,7 @@ func CostFigures() []figure.Figure {
 
 // MeasureCost measures the memory and the search time of a million templates of each pack, newest first.
 func MeasureCost(ctx context.Context, r *figure.Report, packs []*pack.Pack) error {
-	t := figure.Table{Title: "Cost of a million faces", Head: []string{"pack", "dimensions", "memory, MB", "search, CPU ms"},
+	t := figure.Table{TerminalOnly: true, Title: "Cost of a million faces", Head: []string{"pack", "dimensions", "memory, MB", "search, CPU ms"},
 		Note: "A gallery of a million synthetic templates, held in memory. Memory is the growth of the process; time is the median of exact " +
 			"searches for a stranger on one core, at the default threshold."}
 	var memory, time []float64

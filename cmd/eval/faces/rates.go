@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/engine/calibrate"
@@ -54,6 +55,7 @@ func Measure(ctx context.Context, r *figure.Report, c *Corpus, packs []*pack.Pac
 	r.Measure("worst_group_fmr_over_published", worst/published)
 	r.Measure("lfw_mated_below_match_pct", 100*newest.missed(newest.match.Match))
 	r.Measure("lfw_mated_below_review_over_earlier", newest.missed(newest.match.Review)/earlier.missed(earlier.match.Review))
+	measureGroups(r, newest)
 	r.Table(thresholdTable(all))
 	r.Table(groupTable(all))
 	r.Table(tailTable(all))
@@ -96,7 +98,7 @@ func thresholdTable(all []*heldOut) figure.Table {
 			"group and sex (%d pairs), in the London set between people of the same group and either sex (%d), in LFW between any two people (%d).\n"+
 			"LFW has %d mated pairs, and the London set %d, each from one sitting. A face below the review threshold is rejected as somebody else's.\n"+
 			"FairFace and LFW are halved by a hash of the person. The recognisers' weights, the mirroring and the normalisation were chosen, and "+
-			"the rates calibrated, on one half (`go run ./cmd/eval calibrate`); this table and the next two use the other.\n"+
+			"the rates calibrated, on one half (`go run ./cmd/eval calibrate`); this table and the next use the other.\n"+
 			"Faces that the product would refuse as small, blurred, dark or bright are left out of FairFace and the London set.",
 			one.fairFace.Pairs, one.london.Pairs, one.lfw.Pairs, one.lfwMated.Pairs, one.londonMated.Pairs)}
 	for _, h := range all {
@@ -112,6 +114,20 @@ func thresholdTable(all []*heldOut) figure.Table {
 		}
 	}
 	return t
+}
+
+// measureGroups records the rate of each group and sex with its interval, for the plot.
+func measureGroups(r *figure.Report, h *heldOut) {
+	for _, g := range h.groups {
+		if g.Group == "" || g.Sex == "" {
+			continue
+		}
+		for i, suffix := range []string{"", "_low", "_high"} {
+			name := "fmr_" + strings.ReplaceAll(g.Group, "-", "_") + "_" + g.Sex + suffix
+			r.Declare(figure.Info(name, "per_1000", 1))
+			r.Measure(name, 1000*[]float64{g.Rate, g.Low, g.High}[i])
+		}
+	}
 }
 
 func groupTable(all []*heldOut) figure.Table {
@@ -135,7 +151,7 @@ func groupTable(all []*heldOut) figure.Table {
 }
 
 func tailTable(all []*heldOut) figure.Table {
-	t := figure.Table{Title: "The tail of the search calibration",
+	t := figure.Table{TerminalOnly: true, Title: "The tail of the search calibration",
 		Head: []string{"pack", "published FMR", "similarity", "pairs expected", "pairs found", "mated below, %"},
 		Note: fmt.Sprintf("Searches are calibrated on any two different people of LFW's fitting half. Rates down to 1e-5 are counted, and lower "+
 			"ones follow a %s.\nThe table checks this on the other half. An FPIR of 1 %% among a million faces needs an FMR of 1e-8, which "+

@@ -29,6 +29,9 @@ func (r *Report) UpdatePage(page, command, machine string, day time.Time) error 
 	if !found {
 		return fmt.Errorf("%s has no line that starts with %q", page, start)
 	}
+	if r.Setup != "" {
+		machine += ", with " + r.Setup
+	}
 	text := fmt.Sprintf("%s\n%s on %s: %s.\n%s", before, start, day.Format(time.DateOnly), machine, r.Markdown("###"))
 	if i := strings.Index(rest, "\n## "); i >= 0 {
 		text += rest[i:]

@@ -22,6 +22,7 @@ var errVectors = errors.New("test vectors failed")
 type Report struct {
 	Out, Progress io.Writer
 	Dir           string // gets one file per figure
+	Setup         string // what was measured, if the page must name it beside the machine
 
 	figures []*Figure
 	tables  []Table

@@ -73,6 +73,7 @@ func (s *comparison) exact(ctx context.Context, rows, dimension int) error {
 		return err
 	}
 	t := &figure.Table{Title: fmt.Sprintf("Exact search of %s rows of %d dimensions for the nearest %d", figure.Size(rows), dimension, neighbours),
+		TerminalOnly: rows < 1_000_000,
 		Head: []string{"engine", "cores", "probes in a call", "ms a probe", "probes/s", "ours is faster by", "by CPU",
 			"recall@1", "recall@10", "bytes a vector", "build, s"},
 		Note: fmt.Sprintf("Medians of %d alternating rounds, each engine pinned to the same cores. For a single probe Gatehouse splits the rows\n"+

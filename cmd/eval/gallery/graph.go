@@ -116,6 +116,7 @@ func (s *comparison) graph(ctx context.Context, rows int) error {
 		return err
 	}
 	g := &graphRun{comparison: s, faceSet: f, walkers: walkers(), table: &figure.Table{
+		TerminalOnly: true,
 		Title: fmt.Sprintf("HNSW indexes over %s rows of %d dimensions for the nearest %d, %d links, %d candidates while building (efConstruction)",
 			figure.Size(rows), perception.Dimension, neighbours, graphM, graphConstruction),
 		Head: []string{"engine", "cores", "recall@10", "efSearch", "ours", "searches/s", "ours", "ours is faster by", "bytes a vector", "build, s"},

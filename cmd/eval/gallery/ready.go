@@ -80,7 +80,7 @@ func (s *comparison) ready(ctx context.Context, rows int) error {
 		reads = append(reads, read.Seconds())
 		b.manager.Drop()
 	}
-	t := figure.Table{Title: fmt.Sprintf("A node's galleries, %d templates", rows), Head: []string{"from", "s"},
+	t := figure.Table{Title: fmt.Sprintf("Loading %d templates at a start", rows), Head: []string{"from", "s"},
 		Note: "The files are in the page cache. The state is read along with the snapshot, to verify that they match."}
 	t.Add("sealed templates", fmt.Sprintf("%.2f", rebuild.Seconds()))
 	t.Add("snapshot, median of 3", fmt.Sprintf("%.2f", figure.Median(reads)))

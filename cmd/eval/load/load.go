@@ -78,7 +78,7 @@ func (s *site) loadTest(ctx context.Context, profile loadtest.Profile, title str
 	if r.Interrupted || r.Decided == 0 {
 		return nil, fmt.Errorf("the load test was interrupted or decided nothing; the node's last log line: %s", s.node.LogTail())
 	}
-	t := figure.Table{Title: title, Head: []string{"promise", "verdict", "why"},
+	t := figure.Table{Title: title, TerminalOnly: true, Head: []string{"promise", "verdict", "why"},
 		Note: fmt.Sprintf("By 'gatehouse loadtest %s': %.0f s, with a base rate of %.0f verifications a minute.", profile, r.Seconds, r.Rate)}
 	for _, f := range r.Findings {
 		t.Add(f.What, string(f.Verdict), f.Why)

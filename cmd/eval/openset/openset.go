@@ -38,6 +38,7 @@ func Figures() []figure.Figure {
 		figure.Info("openset_graph_recall1", "ratio", 4), figure.Info("openset_graph_default_fnir_pct", "%", 2),
 		figure.Info("openset_graph_recall1_mated_"+figure.Size(hnswSyntheticFaces), "ratio", 4),
 		figure.Info("openset_graph_recall1_"+figure.Size(hnswSyntheticFaces), "ratio", 4),
+		figure.Info("openset_10k_default_fnir_pct", "%", 1), figure.Info("openset_100k_default_fnir_pct", "%", 1),
 		figure.Info("openset_1m_fnir_fpir1_pct", "%", 2), figure.Info("openset_1m_fnir_fpir01_pct", "%", 2),
 		figure.Goal("openset_1m_default_fpir_pct", "%", 2, "<=", 100*pack.DefaultFPIR), figure.Goal("openset_1m_default_fnir_pct", "%", 2, "<=", 15),
 	}
@@ -89,6 +90,9 @@ func Run(ctx context.Context, r *figure.Report, t *similarity.Templates, p *pack
 		return err
 	}
 	o.publish(alone, all[len(all)-1], walk)
+	for _, z := range all[2 : len(all)-1] { // the sizes between those that publish covers
+		o.Measure("openset_"+figure.Size(z.invented)+"_default_fnir_pct", 100*meanOf(z.rates, promisedFNIR))
+	}
 	o.atDefault(all)
 	o.printSetup()
 	o.atOthers(alone, all[len(all)-1])

@@ -18,7 +18,8 @@ func span(all []rates, of func(*rates) float64, units float64, digits int) strin
 // printSetup prints who is enrolled and who is searched for.
 func (o *identification) printSetup() {
 	d, one := o.division, o.splits[0]
-	t := figure.Table{Title: "One face among many: test set-up", Head: []string{"held-out people of LFW", "number", "enrolled", "searched for"},
+	t := figure.Table{TerminalOnly: true,
+		Title: "One face among many: test set-up", Head: []string{"held-out people of LFW", "number", "enrolled", "searched for"},
 		Note: fmt.Sprintf("The people with one crop are divided into halves once. Everything else is drawn again for each of %d seeded splits: "+
 			"which people with several crops are enrolled, with which crop, and which other crop is searched for.\n"+
 			"In the tables below, ± is the standard deviation over the splits. The crops are already aligned. Searches use the exact engine "+
@@ -49,7 +50,7 @@ func (o *identification) atDefault(all []*size) {
 			"The product sets its threshold for an FPIR of at most 1 %, based on the pack's calibration and the number of people enrolled. The " +
 			"threshold rises with the gallery, and so do the misses. Extrapolated thresholds lie above the range that the calibration measured.\n" +
 			"Limits: LFW consists of press photographs, not selfies and documents. The pack was calibrated on other people of LFW. Synthetic faces " +
-			"are easier to tell from real people than other real people are (see the last of these tables)."}
+			"are easier to tell from real people than other real people are, so the rates with them are optimistic."}
 	for _, z := range all {
 		t.Add(z.name(), z.at(), span(z.rates, promisedFPIR, 1000, 1), span(z.rates, promisedFNIR, 100, 1))
 	}
@@ -75,7 +76,7 @@ func (o *identification) atOthers(some ...*size) {
 
 // atMeasured prints the rates at thresholds fitted to these people.
 func (o *identification) atMeasured(all []*size) {
-	t := figure.Table{Title: "One face among many: thresholds fitted to these searches",
+	t := figure.Table{TerminalOnly: true, Title: "One face among many: thresholds fitted to these searches",
 		Head: []string{"faces enrolled", "threshold", "FNIR % at FPIR 1 %", "threshold", "FNIR % at FPIR 0.1 %"},
 		Note: fmt.Sprintf("For each split, this is the lowest threshold at which no more than this share of the searches for strangers returns "+
 			"anybody: %d and %d of %d searches.\n"+
@@ -89,7 +90,7 @@ func (o *identification) atMeasured(all []*size) {
 
 // engines compares the HNSW index with the exact engine.
 func (o *identification) engines(w *hnswResults) {
-	t := figure.Table{Title: "One face among many: exact and HNSW search", Head: []string{"faces enrolled", "engine",
+	t := figure.Table{TerminalOnly: true, Title: "One face among many: exact and HNSW search", Head: []string{"faces enrolled", "engine",
 		"known faces ranked first, of those the exact engine found", "same first face, all searches", "FNIR % at FPIR 1 %", "FNIR % at the default threshold"},
 		Note: fmt.Sprintf("The engine `graph` is the HNSW index, with its default efSearch. The upper rows combine all %d splits. The lower rows "+
 			"are the first split with %d synthetic faces added.", len(o.splits), w.enrolled-len(o.splits[0].enrolled))}
@@ -163,7 +164,7 @@ func (o *identification) compareSynthetic(fillers [][]float32, plain *faceGenera
 		similarities(probes, fillers), similarities(probes, invented[:comparedFaces]), similarities(invented[comparedFaces:], invented[:comparedFaces]),
 		similarities(probes, simple),
 	}
-	t := figure.Table{Title: "One face among many: synthetic and real faces compared",
+	t := figure.Table{TerminalOnly: true, Title: "One face among many: synthetic and real faces compared",
 		Head: []string{"share of pairs above", "real and real", "real and synthetic", "synthetic and synthetic", "real and synthetic from one distribution"},
 		Note: fmt.Sprintf("The similarity of two different people. Each synthetic face is drawn from a normal distribution with the mean and "+
 			"covariance of %d real faces: one of the %d enrolled people who are never searched for, and those of them most similar to that one.\n"+

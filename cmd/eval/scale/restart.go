@@ -21,7 +21,7 @@ func (s *measurement) restartFigures() []figure.Figure {
 // restart measures three starts: of the new directory without a gallery snapshot, after a graceful stop,
 // which writes one, and after a kill.
 func (s *measurement) restart(ctx context.Context) error {
-	t := figure.Table{Title: "From exec until /readyz says ready, the gallery searchable", Head: []string{"start", "s"}}
+	t := figure.Table{Title: "Time from the start until /readyz", Head: []string{"start", "s"}}
 	for _, part := range []struct{ what, figure string }{
 		{"first, as it was made: the gallery is made from the sealed templates", "restart_1m_first_ready"},
 		{"after an orderly stop", "restart_1m_ready"},

@@ -30,7 +30,8 @@ func checkImport(ctx context.Context, r *figure.Report, o Options) error {
 		r.Skip("no-python3")
 		return nil
 	}
-	t := figure.Table{Title: "Import, checked against an independent count", Head: []string{"list", "entries", "persons", "names", "dates of birth", "counted"}}
+	t := figure.Table{TerminalOnly: true,
+		Title: "Import, checked against an independent count", Head: []string{"list", "entries", "persons", "names", "dates of birth", "counted"}}
 	differ, entries := 0, 0
 	for _, name := range []string{"ofac", "ofac-consolidated", "un"} {
 		dir := filepath.Join(o.Data, "lists", name)

@@ -78,7 +78,7 @@ func (b *bench) compare(ctx context.Context) error {
 		return err
 	}
 	blocks, window := b.ifQuick(2, 4), b.seconds(6, 15)
-	t := figure.Table{Title: "Verifications through the API, and by the engine alone",
+	t := figure.Table{TerminalOnly: true, Title: "Verifications through the API, and by the engine alone",
 		Head: []string{"block", "of", "per second", "CPU ms each, node or engine", "CPU ms each, callers", "cores, by other programs"},
 		Note: fmt.Sprintf("%d callers, %d workers, blocks of %.0f s after %.0f s of warm-up; figures are medians. The API is POST "+
 			"/v1/verifications over\nTLS on this machine, its callers' work included; the data are on a disk. The pictures have 12 megapixels "+

@@ -30,7 +30,7 @@ func (s *benchmark) saturation(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(err, n.Kill())
 	}
-	t := figure.Table{Title: "A node at twice its capacity", Head: []string{"promise", "verdict", "why"},
+	t := figure.Table{TerminalOnly: true, Title: "A node at twice its capacity", Head: []string{"promise", "verdict", "why"},
 		Note: fmt.Sprintf("By 'gatehouse loadtest saturation': %.0f s, up to %.0f verifications a minute.", r.Seconds, r.Rate)}
 	open := 0
 	for _, f := range r.Findings {

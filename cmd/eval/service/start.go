@@ -31,7 +31,7 @@ func (s *benchmark) start(ctx context.Context) error {
 		return err
 	}
 	var ready []float64
-	t := figure.Table{Title: fmt.Sprintf("Start of a node with %d sessions", sessions), Head: []string{"start", "ready after, s"},
+	t := figure.Table{TerminalOnly: true, Title: fmt.Sprintf("Start of a node with %d sessions", sessions), Head: []string{"start", "ready after, s"},
 		Note: "From exec until /readyz returns 200; the figure is the median. The files are in the page cache."}
 	for i := range s.ifQuick(1, 3) {
 		took, err := s.ready(ctx, data, who, sessions)

@@ -114,9 +114,10 @@ func (s *benchmark) hold(ctx context.Context, n *node.Node) error {
 	}
 	grown := func(before, most float64) float64 { return (most - before) / 1024 / uploadsHeld }
 	process, goes := grown(before.anonymous, most.anonymous), grown(before.goInUse, most.goInUse)
-	t := figure.Table{Title: fmt.Sprintf("Memory of %d uploads of %d MB, each half-way on a connection of its own", uploadsHeld, uploadBytes/1_000_000),
-		Head: []string{"", "before, MB", "meanwhile, MB", "KiB for each"},
-		Note: "The larger growth is reported. Both include garbage that is not collected yet."}
+	t := figure.Table{TerminalOnly: true,
+		Title: fmt.Sprintf("Memory of %d uploads of %d MB, each half-way on a connection of its own", uploadsHeld, uploadBytes/1_000_000),
+		Head:  []string{"", "before, MB", "meanwhile, MB", "KiB for each"},
+		Note:  "The larger growth is reported. Both include garbage that is not collected yet."}
 	for _, row := range []struct {
 		name         string
 		before, most float64

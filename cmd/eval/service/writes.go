@@ -89,7 +89,7 @@ func (s *benchmark) writes(ctx context.Context) (err error) {
 			}
 		}
 	}
-	t := figure.Table{Title: "Commands committed and applied by a single node",
+	t := figure.Table{TerminalOnly: true, Title: "Commands committed and applied by a single node",
 		Head: []string{"command", "GOMAXPROCS", "clients", "per second", "over append+fdatasync"},
 		Note: fmt.Sprintf("Commands of %d bytes with one event each: a record of an access, and evidence added to sessions (every twentieth makes "+
 			"the next\nsession). Medians of %d block(s) of %s each, in turn with one writer that appends the same bytes to a file on the same "+

@@ -33,7 +33,7 @@ func (s *benchmark) decode(ctx context.Context) error {
 		return err
 	}
 	s.Measure("decode_cpu_ms", ours)
-	t := figure.Table{Title: "Decoding, 12 megapixels at full size", Head: []string{"decoder", "CPU ms"}}
+	t := figure.Table{TerminalOnly: true, Title: "Decoding, 12 megapixels at full size", Head: []string{"decoder", "CPU ms"}}
 	t.Add("ours", fmt.Sprintf("%.1f", ours))
 	tool, err := exec.LookPath(decodeTool)
 	if err != nil {

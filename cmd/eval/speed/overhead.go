@@ -24,7 +24,8 @@ const overheadRuns = 120
 func (s *benchmark) overhead(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx) // cancellable, like a request's context
 	defer cancel()
-	t := figure.Table{Title: "Overhead over the bare ONNX Runtime binding", Head: []string{"model", "ours, CPU ms", "binding, CPU ms", "overhead"},
+	t := figure.Table{TerminalOnly: true,
+		Title: "Overhead over the bare ONNX Runtime binding", Head: []string{"model", "ours, CPU ms", "binding, CPU ms", "overhead"},
 		Note: fmt.Sprintf("Medians of %d runs each, in turn.", overheadRuns)}
 	var ours, bare float64
 	for _, n := range s.one.Networks() {

@@ -1,0 +1,54 @@
+package summary
+
+import (
+	"encoding/xml"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestSummariesAreCurrent(t *testing.T) {
+	const dir = "../../../docs/evaluate"
+	files, err := render(dir)
+	if err != nil || len(files) != 2+len(charts()) {
+		t.Fatalf("%d files: %v", len(files), err)
+	}
+	for name, want := range files {
+		if got, err := os.ReadFile(filepath.Join(dir, name)); string(got) != want {
+			t.Errorf("%s is stale: run 'make generate' (%v)", name, err)
+		}
+	}
+}
+
+func TestWriteFollowsTheFigures(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"performance.md": "# Performance\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
+		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure verification_cpu_ms 999 ms goal < 1 missed\n\n" +
+			"# speed, 2026-01-02, a machine\nfigure verification_cpu_ms 123 ms goal - - info\nfigure new_one 7 s goal <= 5 missed\n\n" +
+			"# scale, 2026-01-03, a machine\nfigure restart_1m_ready 25 s goal - - info\nfigure restore_1m_s 100 s goal - - info\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	for name, wants := range map[string][]string{
+		"performance.md":     {"123 ms of CPU time", "| `new_one` | at most 5 s | 7 s |", notMeasured + " a second", "\n## Details\n\nkept\n"},
+		"plots/recovery.svg": {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
+		"plots/writes.svg":   {notMeasured},
+	} {
+		b, err := os.ReadFile(filepath.Join(dir, name))
+		if err == nil && strings.HasSuffix(name, ".svg") {
+			err = xml.Unmarshal(b, new(struct{}))
+		}
+		for _, want := range wants {
+			if got := string(b); err != nil || !strings.Contains(got, want) || strings.Contains(got, "NaN") || strings.Contains(got, "999") {
+				t.Errorf("%s lacks %q, or has a wrong number (%v):\n%s", name, want, err, got)
+			}
+		}
+	}
+}

@@ -1,0 +1,17 @@
+// Command summaries rewrites the summaries and plots of docs/evaluate from figures.txt, without measuring anything.
+// `make generate` runs it in the root of the repository.
+package main
+
+import (
+	"fmt"
+	"os"
+
+	"gatehouse/cmd/eval/summary"
+)
+
+func main() {
+	if err := summary.Write("docs/evaluate"); err != nil {
+		fmt.Fprintln(os.Stderr, "generate summaries:", err)
+		os.Exit(1)
+	}
+}
