@@ -173,7 +173,7 @@ GENERATED += appliance/web/capture/journey/camera.js
 GENERATED += cmd/generate/manual/site/search.js
 GENERATED += $(patsubst %,docs/reference/%.md,commands roles signals reason-codes settings metrics)
 GENERATED += ui/verifier/page.js ui/verifier/worker.js
-GENERATED += docs/evaluate/accuracy.md docs/evaluate/performance.md $(wildcard docs/evaluate/plots/*.svg)
+GENERATED += README.md docs/evaluate/accuracy.md docs/evaluate/performance.md $(wildcard docs/evaluate/plots/*.svg)
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
@@ -201,7 +201,7 @@ fuzz: assets
 # Evaluates whole verifications, then their stages. EARLIER names the program of an earlier
 # release to compare CPU time with.
 eval: gatehouse
-	go run ./cmd/eval decisions --doc docs/evaluate/decisions.md $(EARLIER:%=--release %)
+	go run ./cmd/eval decisions --seed 2000 --doc docs/evaluate/decisions.md $(EARLIER:%=--release %)
 	go run ./cmd/eval chips --doc docs/evaluate/chip.md
 	go run ./cmd/eval challenge --seed 2 --doc docs/evaluate/challenge.md
 	go run ./cmd/eval accuracy --doc docs/evaluate/accuracy.md

@@ -82,8 +82,8 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"review/minutes": fmt.Sprintf("%d numbers from 1 to %d, in ascending order", ruleset.Priorities, maxMinutes),
 		"review/reasons": fmt.Sprintf("by reason: `priority` (1 to %d) and `second_person`", ruleset.Priorities),
 
-		"screening/alert_rate":             between(match.MinRate, maxAlerts) + "; the default is about 0.003 on lists of 50,000 persons",
-		"screening/pep_alert_rate":         between(match.MinRate, maxAlerts) + "; the default is about 0.0003",
+		"screening/alert_rate":             between(match.MinRate, maxAlerts) + "; the default is about 0.03 on synthetic lists of 50,000 persons",
+		"screening/pep_alert_rate":         between(match.MinRate, maxAlerts) + "; the default is about 0.007 on such lists",
 		"screening/unavailable_after_days": between(minListDays, maxListDays),
 		"screening/required":               "names of lists",
 		"screening/without":                "names of imported lists",

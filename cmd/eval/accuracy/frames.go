@@ -80,8 +80,9 @@ func (e *evaluation) frames(ctx context.Context) error {
 		return err
 	}
 	c := &e.engine.Pack().Calibration.Match
-	t := figure.Table{Title: "LFW, from whole frames", Head: []string{"face used", "pack's threshold", "at", "TAR",
-		"missed of " + strconv.Itoa(len(genuine)), "false matches of " + strconv.Itoa(len(impostor))},
+	t := figure.Table{TerminalOnly: true,
+		Title: "LFW, from whole frames", Head: []string{"face used", "pack's threshold", "at", "TAR",
+			"missed of " + strconv.Itoa(len(genuine)), "false matches of " + strconv.Itoa(len(impostor))},
 		Note: fmt.Sprintf("%d frames, %d without a face, %d additional faces.\nFaces are detected, aligned and compared in grey frames of 250×250 "+
 			"pixels. The product uses the largest face; LFW names the most\ncentral one. The difference between the two rows is due to "+
 			"bystanders. A frame without a face matches nobody.", len(names), missed, extra)}

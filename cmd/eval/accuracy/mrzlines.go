@@ -79,7 +79,8 @@ func (e *evaluation) lines(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	t := figure.Table{Title: "Single MRZ lines", Head: []string{"reading", "exact", "share", "character error rate"},
+	t := figure.Table{TerminalOnly: true,
+		Title: "Single MRZ lines", Head: []string{"reading", "exact", "share", "character error rate"},
 		Note: fmt.Sprintf("%d binarised lines of full length, each read without the other lines and without knowing the format. A few reference "+
 			"texts contain typos.", len(all))}
 	for w, way := range ways {

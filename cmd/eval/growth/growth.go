@@ -41,7 +41,8 @@ type comparison struct {
 }
 
 func newComparison(r *figure.Report, title string, usual int, note string) *comparison {
-	return &comparison{r, figure.Table{Title: title, Head: []string{"what", "unit", figure.Size(usual), figure.Size(factor * usual), "ratio"}, Note: note}}
+	head := []string{"what", "unit", figure.Size(usual), figure.Size(factor * usual), "ratio"}
+	return &comparison{r, figure.Table{Title: title, Head: head, Note: note, TerminalOnly: true}}
 }
 
 func (c *comparison) add(name, text, unit string, small, large float64) {

@@ -246,8 +246,9 @@ pictures; this data set has none.`}
 	row("the new node, until it has applied what the first had", j.state, j.applied.Seconds())
 	row("… and has the sealed segments of the audit logs", j.state+j.segments, j.whole.Seconds())
 	s.Table(t)
-	u := figure.Table{Title: fmt.Sprintf("Sessions created at the first node by %d clients, %.0f a second", joinWriters,
-		float64(joinWriters)/joinPause.Seconds()),
+	u := figure.Table{TerminalOnly: true,
+		Title: fmt.Sprintf("Sessions created at the first node by %d clients, %.0f a second", joinWriters,
+			float64(joinWriters)/joinPause.Seconds()),
 		Head: []string{"when", "requests", "p50 ms", "p99 ms", "longest"}}
 	for _, v := range []struct {
 		when string

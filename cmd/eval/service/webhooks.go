@@ -57,7 +57,8 @@ func (s *benchmark) webhooks(ctx context.Context) (err error) {
 	p50, p95 := figure.Percentile(took, 50), figure.Percentile(took, 95)
 	s.Measure("webhook_p50_ms", p50)
 	s.Measure("webhook_p95_ms", p95)
-	t := figure.Table{Title: "From a decision to its webhook delivery, in ms", Head: []string{"decisions", "p50", "p95", "goal of p95"},
+	t := figure.Table{TerminalOnly: true,
+		Title: "From a decision to its webhook delivery, in ms", Head: []string{"decisions", "p50", "p95", "goal of p95"},
 		Note: "From the proposal of the decision, so the commit is included, until the receiver on this machine has read the request. One caller."}
 	t.Add(fmt.Sprint(len(took)), fmt.Sprintf("%.1f", p50), fmt.Sprintf("%.1f", p95), "< 200")
 	s.Table(t)

@@ -13,7 +13,7 @@ func charts() map[string]chart {
 		return newRow(label, "service/p95_"+name+"_ms", "service/p95_"+name+"_saturated_ms")
 	}
 	writes := func(clients string) row {
-		return newRow(clients, "cluster/cluster_writes_"+clients+"_gatehouse", "cluster/cluster_writes_"+clients+"_etcd")
+		return newRow(clients+" at a time", "cluster/cluster_writes_"+clients+"_gatehouse", "cluster/cluster_writes_"+clients+"_etcd")
 	}
 	search := func(label, size string) row {
 		return newRow(label, "gallery/gallery_ms_p50_"+size, "gallery/gallery_ms_p99_"+size)
@@ -53,12 +53,12 @@ func charts() map[string]chart {
 				search("100,000 on one core", "100k_1core"), search("100,000 on two cores", "100k_2core"),
 				search("1,000,000 on one core", "1m_1core"), search("1,000,000 on two cores", "1m_2core"),
 			}},
-		"writes": {title: "Replicated writes of 1 KiB on three nodes", across: "writes per second", down: "concurrent clients",
+		"writes": {title: "Replicated writes of 1 KiB on three nodes", across: "writes per second", down: "writes in flight",
 			series: []string{"Gatehouse", "etcd"}, rows: []row{writes("1"), writes("16"), writes("64")}},
 		"recovery": {title: "Recovery of a node with a million sessions", across: "seconds, without pictures", down: "event", rows: []row{
 			newRow("restart", "scale/restart_1m_ready"),
 			newRow("restart after a crash", "scale/restart_1m_ready_after_kill"),
-			newRow("a new node catches up", "scale/catchup_segments_s"),
+			newRow("start without a face snapshot", "scale/restart_1m_first_ready"),
 			newRow("restore from the backup", "scale/restore_1m_s"),
 		}},
 	}

@@ -60,6 +60,14 @@ func (all figures) text(key string) string {
 	return cmp.Or(f.text, notMeasured)
 }
 
+// rounded returns a figure's value with one decimal.
+func (all figures) rounded(key string) string {
+	if f, ok := all.find(key); ok {
+		return strconv.FormatFloat(f.value, 'f', 1, 64)
+	}
+	return notMeasured
+}
+
 // missedGoals returns a table of the goals that the given commands have missed.
 func (all figures) missedGoals(commands ...string) string {
 	var rows string

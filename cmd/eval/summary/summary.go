@@ -1,5 +1,6 @@
 // Package summary turns figures.txt into the summaries and plots with which the pages on accuracy and performance
-// open. It must never show a number that is not in that file, nor leave out a goal that the file calls missed.
+// open, and the README's headline figures. It must never show a number that is not in that file, nor leave out
+// a goal that the file calls missed.
 package summary
 
 import (
@@ -9,15 +10,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"text/template"
 )
 
 //go:embed *.tmpl
 var templates embed.FS
-
-// heading starts the generated section of a page, which ends before the next heading of its level.
-const heading = "\n## Summary\n"
 
 // Write rewrites the summaries and plots in dir, from the figures.txt there. It skips a page that dir does not have.
 func Write(dir string) error {
@@ -50,27 +49,48 @@ func render(dir string) (map[string]string, error) {
 		files[file] = c.svg(all)
 		return fmt.Sprintf("![%s](%s)", c.describe(all), file)
 	}
-	t, err := template.New("").Funcs(template.FuncMap{"figure": all.text, "missed": all.missedGoals, "plot": plot}).ParseFS(templates, "*.tmpl")
+	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "missed": all.missedGoals, "plot": plot}
+	t, err := template.New("").Funcs(functions).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return nil, err
 	}
-	for _, name := range []string{"accuracy.md", "performance.md"} {
+	for name, insert := range map[string]func(page, text string) (string, error){
+		"accuracy.md": replaceSummary, "performance.md": replaceSummary, "../../README.md": replaceHeadlines,
+	} {
 		old, err := os.ReadFile(filepath.Join(dir, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		} else if err != nil {
 			return nil, err
 		}
-		before, rest, _ := strings.Cut(string(old), heading)
-		_, after, found := strings.Cut(rest, "\n## ")
-		if !found {
-			return nil, fmt.Errorf("%s needs the heading %q, and another section after it", name, strings.TrimSpace(heading))
-		}
-		var section strings.Builder
-		if err := t.ExecuteTemplate(&section, name+".tmpl", nil); err != nil {
+		var text strings.Builder
+		if err := t.ExecuteTemplate(&text, filepath.Base(name)+".tmpl", nil); err != nil {
 			return nil, err
 		}
-		files[name] = before + heading + "\n" + section.String() + "\n## " + after
+		if files[name], err = insert(string(old), text.String()); err != nil {
+			return nil, fmt.Errorf("%s: %w", filepath.Join(dir, name), err)
+		}
 	}
 	return files, nil
+}
+
+// replaceSummary replaces the text of a page's section Summary.
+func replaceSummary(page, text string) (string, error) {
+	const heading = "\n## Summary\n"
+	before, rest, _ := strings.Cut(page, heading)
+	_, after, found := strings.Cut(rest, "\n## ")
+	if !found {
+		return "", errors.New("it needs a section Summary, and another after it")
+	}
+	return before + heading + "\n" + text + "\n## " + after, nil
+}
+
+// replaceHeadlines replaces the first rows of the table in the README's section Figures. Further rows stay.
+func replaceHeadlines(page, rows string) (string, error) {
+	table := regexp.MustCompile(fmt.Sprintf(`(?s:\n## Figures\n.*?)\|---\|---\|\n((?:\|.*\n){%d})`, strings.Count(rows, "\n")))
+	at := table.FindStringSubmatchIndex(page)
+	if at == nil {
+		return "", errors.New("it needs a section Figures with a table")
+	}
+	return page[:at[2]] + rows + page[at[3]:], nil
 }

@@ -11,7 +11,7 @@ import (
 func TestSummariesAreCurrent(t *testing.T) {
 	const dir = "../../../docs/evaluate"
 	files, err := render(dir)
-	if err != nil || len(files) != 2+len(charts()) {
+	if err != nil || len(files) != 3+len(charts()) {
 		t.Fatalf("%d files: %v", len(files), err)
 	}
 	for name, want := range files {
@@ -22,9 +22,13 @@ func TestSummariesAreCurrent(t *testing.T) {
 }
 
 func TestWriteFollowsTheFigures(t *testing.T) {
-	dir := t.TempDir()
+	dir := filepath.Join(t.TempDir(), "docs", "evaluate")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		t.Fatal(err)
+	}
 	for name, text := range map[string]string{
-		"performance.md": "# Performance\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
+		"performance.md":  "# Performance\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
+		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 5) + "| own | 1 |\n",
 		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure verification_cpu_ms 999 ms goal < 1 missed\n\n" +
 			"# speed, 2026-01-02, a machine\nfigure verification_cpu_ms 123 ms goal - - info\nfigure new_one 7 s goal <= 5 missed\n\n" +
 			"# scale, 2026-01-03, a machine\nfigure restart_1m_ready 25 s goal - - info\nfigure restore_1m_s 100 s goal - - info\n",
@@ -39,6 +43,7 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 	for name, wants := range map[string][]string{
 		"performance.md":     {"123 ms of CPU time", "| `new_one` | at most 5 s | 7 s |", notMeasured + " a second", "\n## Details\n\nkept\n"},
 		"plots/recovery.svg": {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
+		"../../README.md":    {"through the API | " + notMeasured + " |\n| own | 1 |\n"},
 		"plots/writes.svg":   {notMeasured},
 	} {
 		b, err := os.ReadFile(filepath.Join(dir, name))

@@ -26,7 +26,7 @@ func newRow(label string, keys ...string) row { return row{label, keys} }
 
 // The layout, in pixels.
 const (
-	width, left, right = 680, 230, 610 // the bars run from left to right
+	width, left, right = 720, 230, 610 // the bars run from left to right
 	barHeight, rowGap  = 16, 10
 	footer             = 72
 )
@@ -84,11 +84,13 @@ func (c chart) svg(all figures) string {
 			y := y + rowGap/2 + float64(series*barHeight)
 			f, _ := all.find(key)
 			out.bar(series, left, y, x(f.value)-left)
+			label := all.text(key)
 			high, hasInterval := all.find(key + "_high")
 			if low, _ := all.find(key + "_low"); hasInterval {
+				label += " (" + low.text + "–" + high.text + ")"
 				out.add(`<path class="interval" d="M%.1f %.0fv8m0 -4H%.1fm0 -4v8" fill="none" stroke="#1f2328"/>`, x(low.value), y+3, x(high.value))
 			}
-			out.text(x(max(f.value, high.value))+6, y+12, "", all.text(key))
+			out.text(x(max(f.value, high.value))+6, y+12, "", label)
 		}
 	}
 	out.add("</svg>")
@@ -122,11 +124,11 @@ func (c chart) describe(all figures) string {
 		for _, key := range r.keys {
 			values = append(values, all.text(key))
 		}
-		rows = append(rows, r.label+": "+strings.Join(values, "/"))
+		rows = append(rows, r.label+", "+strings.Join(values, "/"))
 	}
 	unit := c.across
 	if len(c.series) > 0 {
 		unit += "; " + strings.Join(c.series, "/")
 	}
-	return fmt.Sprintf("%s (%s), by %s. %s.", c.title, unit, c.down, strings.Join(rows, "; "))
+	return fmt.Sprintf("Bar chart. %s (%s): %s.", c.title, unit, strings.Join(rows, "; "))
 }

@@ -41,7 +41,8 @@ the tenant: another tenant's data is treated as if it did not exist.`)
 	p.text(`## Four eyes
 
 These operations take effect only after a second, independent person has approved them.
-[Four-eyes approval](../compliance/rules.md#four-eyes-approval) says who counts as one.`)
+[Four-eyes approval](../compliance/four-eyes.md) says who counts as one. The promotion of a
+[standby](../operations/standby.md), which is no API operation, also needs two people.`)
 	p.table("operation", "when")
 	for _, o := range operations {
 		if o.FourEyes != "" {
