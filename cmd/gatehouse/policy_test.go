@@ -34,7 +34,7 @@ func TestPolicyCommands(t *testing.T) {
 		{"rules approve 9", "POST /v1/rules/approval", `{"approve":true,"change":9}`, nil},
 		{"rules reject 9", "POST /v1/rules/approval", `{"approve":false,"change":9}`, nil},
 		{"rules test" + file, "POST /v1/rules/trial", `{"check_only":true,"document":"format: 1\n"}`,
-			[]string{"3 test cases hold", "thresholds.match_fmr: – → 0.001"}},
+			[]string{"3 test cases passed", "thresholds.match_fmr: – → 0.001"}},
 		{"rules dry-run --created-after 2026-11-01T00:00:00Z" + file, "POST /v1/rules/trial", "",
 			[]string{sessionID, "review → approved (people decided: rejected)  match.doubtful", "2 sessions decided again: 1 would differ"}},
 		{"settings diff" + file, "POST /v1/settings/trial", "", []string{"thresholds.match_fmr"}},

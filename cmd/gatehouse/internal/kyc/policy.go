@@ -325,7 +325,7 @@ func describePolicyStatus(kind string, p *api.Policy) string {
 func describeCheck(kind string, t *api.PolicyTrial) string {
 	var w strings.Builder
 	if w.WriteString("No mistakes"); kind == client.Rules {
-		fmt.Fprintf(&w, ", and %s hold", cli.Plural(int(t.Cases), "test case"))
+		fmt.Fprintf(&w, ", and %s passed", cli.Plural(int(t.Cases), "test case"))
 	}
 	if len(t.Changes) == 0 {
 		fmt.Fprintf(&w, ". Nothing differs from the current %s.\n", kind)
