@@ -302,13 +302,20 @@ const steadyClockPeriod = 24 * time.Hour
 var metaTicks = []byte("ticks")
 
 func (a *applier) trackClock() bool {
-	now, last, since := a.ProposedAtNs, int64(0), int64(0)
-	if b := a.get(meta, metaTicks); len(b) == 16 {
+	now := a.ProposedAtNs
+	since := steadySince(a, now)
+	a.put(meta, metaTicks, []byte(uint64Key(uint64(now))+uint64Key(uint64(since))))
+	return now-since >= int64(steadyClockPeriod)
+}
+
+// steadySince returns the time of the clock's last jump, as a TICK at the time now finds it.
+func steadySince(r reader, now int64) int64 {
+	var last, since int64
+	if b := r.get(meta, metaTicks); len(b) == 16 {
 		last, since = int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[8:]))
 	}
 	if off := now - last; off > int64(steadyClockPeriod) || off < -int64(steadyClockPeriod) {
-		since = now
+		return now
 	}
-	a.put(meta, metaTicks, []byte(uint64Key(uint64(now))+uint64Key(uint64(since))))
-	return now-since >= int64(steadyClockPeriod)
+	return since
 }

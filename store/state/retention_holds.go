@@ -13,6 +13,9 @@ const MaxHolds = 100
 // deadlineHold is the kind of deadline at which a hold expires.
 const deadlineHold = "hold"
 
+// sinceSteadyHolds is the version from which a hold expires only while the clock is steady.
+const sinceSteadyHolds = 5
+
 // hasAnyHold reports whether a person or any of their sessions is under a legal hold.
 func (a *applier) hasAnyHold(u *command.Subject) (held bool) {
 	a.scan(holds, append(key(u.Tenant, personID(u)), 0), nil, func(k, _ []byte) bool {
