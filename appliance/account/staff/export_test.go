@@ -32,3 +32,10 @@ func (s *Service) PutSecrets(ctx context.Context, c access.Caller, user string, 
 	})
 	return err
 }
+
+// FillHashQueue makes every attempt to hash a password fail as overloaded.
+func (s *Service) FillHashQueue() {
+	for range cap(s.hashes.waiting) {
+		s.hashes.waiting <- struct{}{}
+	}
+}

@@ -211,6 +211,10 @@ func (s *Service) SignInPasskey(ctx context.Context, from Visitor, a ChallengeRe
 	switch {
 	case errors.Is(err, proposal.Refusal(state.NoUser)):
 		return nil, invalidPasskeyError()
+	case errors.Is(err, invalidPasskeyError()):
+		from.Tenant = one.tenant
+		s.recordDenial(ctx, from.Caller, one.user, "passkey")
+		return nil, err
 	case err != nil:
 		return nil, err
 	}
@@ -231,6 +235,9 @@ func (s *Service) ConfirmPasskey(ctx context.Context, from Visitor, l *Login, a 
 	_, err = s.updateUser(ctx, &c, c.Tenant, c.Client, func(p *userRecord) (*userUpdate, error) {
 		return newUserUpdate(s.stepUpCommand(l), proposal.Event(c, audit.AuthConfirm, "user", c.Client)), one.verify(p, s.Now())
 	})
+	if errors.Is(err, invalidPasskeyError()) {
+		s.recordDenial(ctx, c, c.Client, "passkey")
+	}
 	return err
 }
 

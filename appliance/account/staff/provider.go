@@ -127,6 +127,16 @@ func (s *Service) FinishProviderSignIn(ctx context.Context, from Visitor, cookie
 	if err != nil {
 		return nil, err
 	}
+	in, err := s.acceptCallback(ctx, from, one, b, query)
+	if errors.Is(err, problem.New(problem.ProviderFailed, "")) || errors.Is(err, problem.New(problem.Forbidden, "")) {
+		from.Tenant = one.tenant.Id
+		s.recordDenial(ctx, from.Caller, "", "provider")
+	}
+	return in, err
+}
+
+// acceptCallback checks the provider's response to the request b, and signs in the person whom it names.
+func (s *Service) acceptCallback(ctx context.Context, from Visitor, one *provider, b authRequest, query url.Values) (*SignInResult, error) {
 	if code := query.Get("error"); code != "" {
 		return nil, one.refusal(code)
 	}

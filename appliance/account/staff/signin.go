@@ -225,26 +225,36 @@ func (s *Service) countAttempt(from Visitor, p *userRecord, name []byte) (*count
 func (s *Service) recordFailure(ctx context.Context, from Visitor, g *countedAttempt, what string) error {
 	c := from.Caller
 	c.Tenant = g.tenant
-	object := "user"
-	if g.user == "" {
-		object = ""
-	}
-	e := proposal.Event(c, audit.AuthDeny, object, g.user)
-	e.Result, e.Reason = string(audit.Denied), what
-	var err error
-	if s.denied.AllowN(s.Now(), 1) {
-		err = s.Record(ctx, c, e)
-	}
-	if err == nil && g.slow {
-		lock := proposal.Event(c, audit.AuthLock, object, g.user)
+	s.recordDenial(ctx, c, g.user, what)
+	if g.slow {
+		lock := userEvent(c, audit.AuthLock, g.user)
 		lock.Reason = "too_many_attempts"
-		_, err = s.Propose(ctx, c, command.Type_SLOW_SIGNIN,
-			&command.SlowSignin{Name: g.name, UntilNs: s.Now().Add(accountPolicy().longest).UnixNano()}, nil, lock)
-	}
-	if err != nil {
-		s.Log.Warn("a failed sign-in could not be recorded in the audit log", "request", c.Request, "error", err)
+		if _, err := s.Propose(ctx, c, command.Type_SLOW_SIGNIN,
+			&command.SlowSignin{Name: g.name, UntilNs: s.Now().Add(accountPolicy().longest).UnixNano()}, nil, lock); err != nil {
+			s.Log.Warn("the other nodes could not be told to slow down a name", "request", c.Request, "error", err)
+		}
 	}
 	return invalidCredentialsError()
+}
+
+// recordDenial records in the log of the caller's tenant that a credential was not accepted. user is empty if it is not known.
+func (s *Service) recordDenial(ctx context.Context, c access.Caller, user, reason string) {
+	if !s.denied.AllowN(s.Now(), 1) {
+		return
+	}
+	e := userEvent(c, audit.AuthDeny, user)
+	e.Result, e.Reason = string(audit.Denied), reason
+	if err := s.Record(ctx, c, e); err != nil {
+		s.Log.Warn("a failed sign-in could not be recorded in the audit log", "request", c.Request, "error", err)
+	}
+}
+
+// userEvent returns an event whose object is the user, if there is one.
+func userEvent(c access.Caller, action audit.Action, user string) *command.Event {
+	if user == "" {
+		return proposal.Event(c, action, "", "")
+	}
+	return proposal.Event(c, action, "user", user)
 }
 
 // SignOut ends this browser's login.
@@ -269,8 +279,11 @@ func (s *Service) Confirm(ctx context.Context, c access.Caller, l *Login, code s
 		}
 		return newUserUpdate(s.stepUpCommand(l), proposal.Event(c, audit.AuthConfirm, "user", c.Client)), err
 	})
-	if err == nil {
+	switch {
+	case err == nil:
 		s.backoff.recordSuccess(s.Now(), key, true)
+	case errors.Is(err, invalidCredentialsError()):
+		s.recordDenial(ctx, c, c.Client, "code")
 	}
 	return err
 }

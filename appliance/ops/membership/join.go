@@ -169,6 +169,9 @@ func (s *Service) admitNode(ctx context.Context, a *JoinRequest) (*JoinResponse,
 	}
 	invitation, err := s.checkInvitation(a)
 	if err != nil { // checked before locking, so that uninvited callers block no one
+		if errors.Is(err, proposal.Refusal(state.NoInvitation)) {
+			s.recordDenial(ctx)
+		}
 		return nil, err
 	}
 	s.joining.Lock()

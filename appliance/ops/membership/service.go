@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/time/rate"
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance/base/access"
@@ -75,11 +76,12 @@ type Service struct {
 	warnNotFinalised sync.Once  // logs once that no node can join yet
 	watch            peerTracker
 	roundTrips       roundTrips
+	denials          *rate.Limiter // limits the audit events of refused invitations
 }
 
 // New returns a Service. Call Run to monitor the other members.
 func New(c Config) *Service {
-	return &Service{Config: c, watch: peerTracker{peers: map[string]*peerState{}}}
+	return &Service{Config: c, watch: peerTracker{peers: map[string]*peerState{}}, denials: rate.NewLimiter(rate.Every(denialInterval), denialBurst)}
 }
 
 func (s *Service) view(read func(*state.View) error) error { return s.State.View(read) }
