@@ -400,7 +400,7 @@ func (n *Node) announceStart(ctx context.Context) error {
 		return err
 	}
 	started := &command.Event{Action: string(audit.NodeStart), ObjectType: "node", ObjectId: n.proposer.Node,
-		Result: string(audit.OK), Facts: map[string]string{"version": n.Version}}
+		Result: string(audit.OK), Facts: map[string]string{"version": n.Version, "settings_sha256": n.settingsDigest()}}
 	events := []*command.Event{started}
 	for _, p := range n.models.Loaded() {
 		events = append(events, loadEvent(p))

@@ -1,8 +1,11 @@
 package appliance
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"maps"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -22,4 +25,19 @@ func (n *Node) supportSettings() map[string]string {
 		"capture": n.Capture.Listen, "capture_url": n.Capture.URL, "capture_certificate": n.Capture.Certificate, "capture_proxy": fmt.Sprint(n.Capture.Proxies),
 		"processors": fmt.Sprint(runtime.NumCPU()), "gomaxprocs": fmt.Sprint(runtime.GOMAXPROCS(0)),
 	}
+}
+
+// settingsDigest returns the SHA-256 of the node's startup settings. The configuration file is not signed, so each start
+// records the digest, and an edit shows in the audit log. It leaves out what follows from the machine or has its own event.
+func (n *Node) settingsDigest() string {
+	all := n.supportSettings()
+	all["console"] = n.Console
+	for _, name := range []string{"processors", "gomaxprocs", "workers"} {
+		delete(all, name)
+	}
+	sum := sha256.New()
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		fmt.Fprintf(sum, "%s=%q\n", name, all[name])
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil))
 }
