@@ -126,7 +126,7 @@ func TestInheritKeepsHoldsOfBothTimes(t *testing.T) {
 		w.ok(w.hold("sub_later", 0))
 		w.ok(w.create("ses_new", "sub_new", ""))
 		w.ok(w.hold("sub_new", 0))
-		w.ok(w.tick(w.now + 2*day))
+		w.days(3)
 
 		s := replayed(t, w.log[:back])
 		got := slices.DeleteFunc(summary(inherit(t, s, w.s)), func(item string) bool { return item == "keys_kept" })
