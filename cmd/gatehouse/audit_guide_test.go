@@ -36,15 +36,17 @@ func TestAuditorsGuide(t *testing.T) {
 		does[api.ScreeningList](t, s, "officer", "lists", "activate", l.Name)
 	}
 	does[api.Policy](t, s, "admin", "rules", "activate", write("rules.yaml", []byte("# Ours\r\nformat: 1\r\nname: bank\r\nversion: q3\r\nextends: default")))
+	before := s.Address
 	s.stop(t) // so that the hashes come from what is stored
 	s.start(t)
+	profile := write("profile", []byte(strings.ReplaceAll(string(readFile(t, s.profile("audit"))), before, s.Address)))
 	session := s.verify(t, "branch").ID
 
 	shell := func(script string, env ...string) string {
 		t.Helper()
 		c := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
 		c.Dir = dir
-		c.Env = append(append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "GATEHOUSE_PROFILE="+s.profile("audit")), env...)
+		c.Env = append(append(os.Environ(), "PATH="+filepath.Dir(binary)+":"+os.Getenv("PATH"), "GATEHOUSE_PROFILE="+profile), env...)
 		o := run(t, c)
 		if o.code != 0 {
 			t.Fatalf("%s: %+v", script, o)

@@ -219,7 +219,7 @@ func TestMemoryIsBounded(t *testing.T) {
 	if kept > 50<<20 {
 		t.Errorf("%d bytes are kept", kept)
 	}
-	if len(page) > 1<<20 {
+	if len(page) > 2<<20 { // the table of rule files shows all 2,048 rows; a bundle allows 16 MiB
 		t.Errorf("the page has %d bytes", len(page))
 	}
 	if !strings.Contains(page, "all that came after the first 2,048 are not shown") {

@@ -227,18 +227,29 @@ func TestPageAgreesWithCommand(t *testing.T) {
 		t.Errorf("the bundles give only the codes %v", seen)
 	}
 	for _, name := range []browser.Name{browser.Chromium, browser.Firefox}[:enginetest.Sweep(1, 2)] {
-		t.Run(string(name), func(t *testing.T) {
-			tab, err := browser.Start(t.Context(), name, &x509.Certificate{})
-			must(t, err)
-			defer tab.Close()
-			must(t, tab.Navigate(t.Context(), page))
-			_, err = tab.Evaluate(t.Context(), keepDownloads+`document.body.style.display = "none"`) // laying out every verdict would take most of the time
-			must(t, err)
-			for i, v := range all {
-				if got := v.byPage(t, tab).withoutClock(); !reflect.DeepEqual(got, want[i]) {
-					t.Fatalf("%s: the page gives\n%.3000v\nbut the command\n%.3000v", v.Name, got, want[i])
+		for first := range browsersAtOnce {
+			t.Run(string(name), func(t *testing.T) {
+				t.Parallel()
+				tab := openPage(t, name, page)
+				for i := first; i < len(all); i += browsersAtOnce {
+					if got := all[i].byPage(t, tab).withoutClock(); !reflect.DeepEqual(got, want[i]) {
+						t.Fatalf("%s: the page gives\n%.3000v\nbut the command\n%.3000v", all[i].Name, got, want[i])
+					}
 				}
-			}
-		})
+			})
+		}
 	}
+}
+
+// browsersAtOnce is the number of browsers that share the bundles. One keeps only one core busy.
+const browsersAtOnce = 2
+
+func openPage(t *testing.T, name browser.Name, page string) browser.Tab {
+	tab, err := browser.Start(t.Context(), name, &x509.Certificate{})
+	must(t, err)
+	t.Cleanup(tab.Close)
+	must(t, tab.Navigate(t.Context(), page))
+	_, err = tab.Evaluate(t.Context(), keepDownloads+`document.body.style.display = "none"`) // laying out every verdict would be slow
+	must(t, err)
+	return tab
 }
