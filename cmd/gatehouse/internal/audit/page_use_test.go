@@ -5,14 +5,18 @@ import (
 	"crypto/x509"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
 	"testing"
 
+	cdpbrowser "github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
 
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
 	"gatehouse/ui/chromium"
 	"gatehouse/ui/chromium/tabtest"
@@ -43,6 +47,20 @@ func (b auditorTab) verify(focused string, texts ...string) {
 
 func (b auditorTab) saved(kind string) []byte {
 	return []byte(tabtest.Ask[string](b.Tab, `saved(document.getElementById("save-`+kind+`"))`))
+}
+
+// download follows the link with the keyboard, and returns the file that the browser saves.
+func (b auditorTab) download(kind, name string) (content []byte) {
+	dir := b.t.TempDir()
+	own := tabtest.Call(b.Tab, target.GetTargetInfo, target.GetTargetInfoParams{}).TargetInfo.BrowserContextID
+	tabtest.Call(b.Tab, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", BrowserContextID: own, DownloadPath: dir})
+	b.Run(`document.getElementById("save-` + kind + `").focus()`)
+	b.Do(chromium.Press("Enter"))
+	testwait.Until(b.t, func() bool {
+		content, _ = os.ReadFile(dir + "/" + name)
+		return len(content) > 0
+	}, func() string { return "the browser saves " + name })
+	return content
 }
 
 // accessible checks the page with axe-core, in the light on a desktop and in the dark on a phone.
@@ -87,7 +105,7 @@ func TestPageInUse(t *testing.T) {
 		b.Choose("#trust", "policy", read(t, dir, "policy"))
 		b.verify("headline", "Good: 7 records", "What this proves", "What this does not prove", "Rules and lists in force")
 		b.accessible("good")
-		state := b.saved("state")
+		state := b.download("state", "seen.state")
 
 		b.Choose("#bundle", "next.ekab", read(t, dir, "next.ekab"))
 		b.Until(`!document.body.innerText.includes("Good:") && !document.getElementById("report").innerText`)
