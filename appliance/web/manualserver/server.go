@@ -8,7 +8,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"path"
@@ -32,11 +31,10 @@ type Server struct {
 	files map[string]func() (*file, error)
 }
 
-// file is a file of the site, ready to be sent.
+// file is a file of the site, ready to be sent. It holds both encodings, so that no request decompresses megabytes.
 type file struct {
-	gzipped []byte
-	size    int64
-	hash    string
+	plain, gzipped []byte
+	hash           string
 }
 
 // New returns a server for the site in the built manual. If built is nil or has no site, every page is missing.
@@ -58,18 +56,18 @@ func New(built fs.FS) (*Server, error) {
 }
 
 func compress(built fs.FS, name string) (*file, error) {
-	in, err := built.Open(name)
+	plain, err := fs.ReadFile(built, name)
 	if err != nil {
 		return nil, err
 	}
-	defer in.Close()
 	var b bytes.Buffer
-	zw, hash := gzip.NewWriter(&b), sha256.New()
-	size, err := io.Copy(io.MultiWriter(zw, hash), in)
+	zw := gzip.NewWriter(&b)
+	_, err = zw.Write(plain)
 	if err := errors.Join(err, zw.Close()); err != nil {
 		return nil, err
 	}
-	return &file{gzipped: bytes.Clone(b.Bytes()), size: size, hash: fmt.Sprintf("%x", hash.Sum(nil)[:16])}, nil
+	sum := sha256.Sum256(plain)
+	return &file{plain: plain, gzipped: bytes.Clone(b.Bytes()), hash: fmt.Sprintf("%x", sum[:16])}, nil
 }
 
 // Beside returns a handler that serves the manual's paths, and passes all others to next.
@@ -84,8 +82,7 @@ func (s *Server) Beside(next http.Handler) http.Handler {
 }
 
 func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
-	control, now := http.NewResponseController(w), time.Now()
-	if errors.Join(control.SetReadDeadline(now.Add(readTimeout)), control.SetWriteDeadline(now.Add(writeTimeout))) != nil {
+	if setDeadlines(w, r) != nil {
 		return // the connection is closed
 	}
 	name, inside := strings.CutPrefix(r.URL.Path, manual.Path)
@@ -114,12 +111,25 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// setDeadlines bounds the time that a request may take. With HTTP/1.1, a read deadline that passes during a slow download
+// cancels all later requests on the connection. So only a request with a body gets one, and its connection is not reused.
+func setDeadlines(w http.ResponseWriter, r *http.Request) error {
+	control, now := http.NewResponseController(w), time.Now()
+	if r.ContentLength != 0 {
+		w.Header().Set("Connection", "close")
+		if err := control.SetReadDeadline(now.Add(readTimeout)); err != nil {
+			return err
+		}
+	}
+	return control.SetWriteDeadline(now.Add(writeTimeout))
+}
+
 // send writes the response. A write fails only if the client has gone, so errors are dropped.
 func (f *file) send(w http.ResponseWriter, r *http.Request) {
 	h, gzipped := w.Header(), acceptsGzip(r)
-	tag, size := `"`+f.hash+`"`, f.size
+	tag, body := `"`+f.hash+`"`, f.plain
 	if gzipped { // each encoding has a tag of its own (RFC 9110, 8.8.3.3)
-		tag, size = `"`+f.hash+`-gzip"`, int64(len(f.gzipped))
+		tag, body = `"`+f.hash+`-gzip"`, f.gzipped
 	}
 	h.Set("ETag", tag)
 	h.Set("Vary", "Accept-Encoding")
@@ -128,18 +138,12 @@ func (f *file) send(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
-	h.Set("Content-Length", strconv.FormatInt(size, 10))
+	h.Set("Content-Length", strconv.Itoa(len(body)))
 	if gzipped {
 		h.Set("Content-Encoding", "gzip")
 	}
-	switch {
-	case r.Method == http.MethodHead:
-	case gzipped:
-		_, _ = w.Write(f.gzipped)
-	default:
-		if plain, err := gzip.NewReader(bytes.NewReader(f.gzipped)); err == nil {
-			_, _ = io.Copy(w, plain)
-		}
+	if r.Method != http.MethodHead {
+		_, _ = w.Write(body)
 	}
 }
 

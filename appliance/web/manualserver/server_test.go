@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+	"time"
 
 	"gatehouse/appliance/web/manualserver"
 )
@@ -102,6 +103,30 @@ func TestCompressionAndTags(t *testing.T) {
 	for path, tag := range map[string]string{"/manual/": packed.Header.Get("ETag"), "/manual/example.txt": plain.Header.Get("ETag")} {
 		if resp, _ := do("GET", path, "If-None-Match", tag); resp.StatusCode != 200 {
 			t.Errorf("%s with another tag: %d", path, resp.StatusCode)
+		}
+	}
+}
+
+// deadlineRecorder is a ResponseRecorder that notes the read deadline.
+type deadlineRecorder struct {
+	*httptest.ResponseRecorder
+	read time.Time
+}
+
+func (d *deadlineRecorder) SetReadDeadline(at time.Time) error { d.read = at; return nil }
+func (*deadlineRecorder) SetWriteDeadline(time.Time) error     { return nil }
+
+// A read deadline that passes during a download would cancel the later requests on its connection.
+func TestOnlyAClosingConnectionGetsAReadDeadline(t *testing.T) {
+	pages, err := manualserver.New(sample())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for body, want := range map[string]bool{"": false, "unwanted": true} {
+		w := &deadlineRecorder{ResponseRecorder: httptest.NewRecorder()}
+		pages.Beside(nil).ServeHTTP(w, httptest.NewRequest("GET", "/manual/", strings.NewReader(body)))
+		if w.Body.String() != "index" || w.read.IsZero() == want || (w.Header().Get("Connection") == "close") != want {
+			t.Errorf("with the body %q: deadline %v, %v", body, w.read, w.Header())
 		}
 	}
 }
