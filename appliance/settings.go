@@ -28,10 +28,10 @@ func (n *Node) supportSettings() map[string]string {
 }
 
 // settingsDigest returns the SHA-256 of the node's startup settings. The configuration file is not signed, so each start
-// records the digest, and an edit shows in the audit log. It leaves out what follows from the machine or has its own event.
+// records the digest, and an edit shows in the audit log. It leaves out the settings for inference and logging.
 func (n *Node) settingsDigest() string {
 	all := n.supportSettings()
-	all["console"] = n.Console
+	all["console"], all["key"], all["capture_key"] = n.Console, n.Key, n.Capture.Key
 	for _, name := range []string{"processors", "gomaxprocs", "workers"} {
 		delete(all, name)
 	}

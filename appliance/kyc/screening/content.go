@@ -61,7 +61,8 @@ func (s *Service) hashStored(ctx context.Context, tenant string, v *command.List
 		}
 		hash := sha256.New()
 		_, err = io.Copy(hash, r)
-		if r.Close(); err != nil {
+		r.Close()
+		if err != nil {
 			return err
 		}
 		sums = append(sums, [sha256.Size]byte(hash.Sum(nil)))
