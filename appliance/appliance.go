@@ -12,7 +12,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -132,7 +131,7 @@ type Config struct {
 	// networks).
 	ProviderNetworks egress.Networks
 	// EgressDialer connects to webhooks, connectors and identity providers. Only tests set it.
-	EgressDialer net.Dialer
+	EgressDialer egress.Dialer
 	Log          *slog.Logger
 	// Tail, if not nil, keeps the latest log lines for support bundles.
 	Tail *health.LogTail

@@ -93,7 +93,7 @@ func openModels(t testing.TB) appliance.Config {
 // confined gives a node a dialer that asks no name server and opens no connection, unless the test has set its own. A
 // test that allows networks has started a receiver on 127.0.0.1, which the node may then reach.
 func confined(c appliance.Config) appliance.Config {
-	if c.EgressDialer.ControlContext == nil {
+	if c.EgressDialer.Intercept == nil {
 		network := egresstest.New()
 		if c.WebhookNetworks != nil || c.ProviderNetworks != nil {
 			network.Admit("127.0.0.1")

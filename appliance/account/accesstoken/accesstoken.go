@@ -9,7 +9,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -30,7 +29,7 @@ type Config struct {
 	State  *state.State
 	Log    *slog.Logger
 	Allow  egress.Networks // from which signing keys may be fetched; nil means egress.PrivateNetworks
-	Dialer net.Dialer      // see egress.Sender
+	Dialer egress.Dialer
 }
 
 // Service manages the tenants' issuers and checks their tokens. It is safe for concurrent use.

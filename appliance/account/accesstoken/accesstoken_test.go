@@ -28,6 +28,7 @@ import (
 	"gatehouse/appliance/account/accesstoken"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
+	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/store/command"
@@ -35,11 +36,12 @@ import (
 
 type claims = map[string]any
 
-// bank is a cluster whose tenant accepts the tokens of an issuer on loopback.
+// bank is a cluster whose tenant accepts the tokens of an issuer that runs in memory.
 type bank struct {
 	*kyctest.Cluster
 	t       testing.TB
 	service *accesstoken.Service
+	network *egresstest.Network
 	server  *httptest.Server
 	key     jose.JSONWebKey
 
@@ -64,14 +66,15 @@ func keySet(keys ...jose.JSONWebKey) string {
 	return string(must(json.Marshal(jose.JSONWebKeySet{Keys: append([]jose.JSONWebKey{}, keys...)})))
 }
 
-func newService(c *kyctest.Cluster, allow ...netip.Prefix) *accesstoken.Service {
-	return accesstoken.New(accesstoken.Config{Proposer: c.Store.Proposer, State: c.Store.State, Log: c.Store.Log, Allow: egress.Networks(allow)})
+func (b *bank) newService(allow ...netip.Prefix) *accesstoken.Service {
+	return accesstoken.New(accesstoken.Config{Proposer: b.Store.Proposer, State: b.Store.State, Log: b.Store.Log,
+		Allow: egress.Networks(allow), Dialer: b.network.Dialer()})
 }
 
 func newBank(t testing.TB) *bank {
-	b := &bank{Cluster: kyctest.New(t), t: t, key: newKey("first")}
-	b.service, b.published = newService(b.Cluster, netip.MustParsePrefix("127.0.0.0/8")), []jose.JSONWebKey{b.key.Public()}
-	b.server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	b := &bank{Cluster: kyctest.New(t), t: t, network: egresstest.New(), key: newKey("first")}
+	b.service, b.published = b.newService(netip.MustParsePrefix("127.0.0.0/8")), []jose.JSONWebKey{b.key.Public()}
+	b.server = b.network.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.requests = append(b.requests, r.URL.Path)
@@ -84,7 +87,7 @@ func newBank(t testing.TB) *bank {
 			fmt.Fprintf(w, `{"issuer":"https://%s","jwks_uri":"https://%[1]s/keys"}`, r.Host)
 		}
 	}))
-	t.Cleanup(b.server.Close)
+	b.server.StartTLS()
 	b.set(kyctest.Bank, b.settings("api"))
 	return b
 }
@@ -325,9 +328,10 @@ func TestBadSettingsAreRefused(t *testing.T) {
 		wantProblem(t, b.service.SetIssuer(t.Context(), admin(kyctest.Bank), n), problem.BadValue, says)
 	}
 	b.accepts(b.token(nil))
-	elsewhere := newService(b.Cluster, netip.MustParsePrefix("10.0.0.0/8"))
+	elsewhere := b.newService(netip.MustParsePrefix("10.0.0.0/8"))
 	wantProblem(t, elsewhere.SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.BadValue, "--provider-allow")
-	wantProblem(t, newService(kyctest.NewAt(t, 4)).SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.ClusterState, "finalised")
+	old := &bank{Cluster: kyctest.NewAt(t, 4), network: b.network}
+	wantProblem(t, old.newService().SetIssuer(t.Context(), admin(kyctest.Bank), b.settings("api")), problem.ClusterState, "finalised")
 }
 
 // FuzzToken signs foreign claims, so that they reach every check, and also sends the bytes as a token and as keys.

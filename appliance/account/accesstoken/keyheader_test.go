@@ -7,17 +7,14 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/problem"
 )
 
 // A token's header may name a key or its address. Neither is used. The injected resolver and dialer record every
-// attempt, and admit only the test's own issuer.
+// attempt, and the issuer runs in memory.
 func TestKeysNamedByATokenAreIgnored(t *testing.T) {
-	b, network, forger := newBank(t), egresstest.New(), newKey("first")
-	issuer := b.server.Listener.Addr().String()
-	network.Admit(issuer)
-	b.service.Dialer = network.Dialer()
+	b, forger := newBank(t), newKey("first")
+	network, issuer := b.network, b.server.Listener.Addr().String()
 	for _, elsewhere := range []string{"https://elsewhere.invalid/keys", b.server.URL + "/forged"} {
 		for name, value := range map[jose.HeaderKey]any{"jku": elsewhere, "x5u": elsewhere, "kid": elsewhere, "jwk": forger.Public()} {
 			b.Advance(10 * time.Second) // so that the keys may be fetched again

@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"io"
-	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -34,14 +33,14 @@ type Transport struct {
 }
 
 // NewTransport returns a Transport that trusts the host's CAs and those in authority, which is PEM.
-func NewTransport(allow egress.Networks, dialer net.Dialer, authority string, now func() time.Time) (*Transport, error) {
+func NewTransport(allow egress.Networks, dialer egress.Dialer, authority string, now func() time.Time) (*Transport, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		return nil, err
 	}
 	roots.AppendCertsFromPEM([]byte(authority))                // the PEM was validated when it was stored
 	return &Transport{now: now, RoundTripper: &http.Transport{ // no Proxy: it would hide the destination
-		DialContext: allow.Restrict(dialer).DialContext, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		DialContext: allow.Restrict(dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 		DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10,
 	}}, nil
 }

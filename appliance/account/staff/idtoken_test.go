@@ -22,8 +22,8 @@ import (
 )
 
 // echoingProvider starts an identity provider that returns the authorisation code as the ID token.
-func echoingProvider(t *testing.T, key *rsa.PrivateKey) *httptest.Server {
-	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+func echoingProvider(t *testing.T, network *egresstest.Network, key *rsa.PrivateKey) *httptest.Server {
+	server := network.NewServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var body any
 		switch issuer := "https://" + r.Host; r.URL.Path {
 		case "/.well-known/openid-configuration":
@@ -39,20 +39,19 @@ func echoingProvider(t *testing.T, key *rsa.PrivateKey) *httptest.Server {
 			t.Error(err)
 		}
 	}))
-	t.Cleanup(server.Close)
+	server.StartTLS()
 	return server
 }
 
 // A forged or misdirected ID token signs nobody in and is audited, even if the provider advertises weak algorithms.
-// The injected resolver and dialer record every attempt, and admit only the test's own provider.
+// The injected resolver and dialer record every attempt, and the provider runs in memory.
 func TestForgedIDTokensAreRefused(t *testing.T) {
 	w, network := found(t), egresstest.New()
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
 	forger, err := rsa.GenerateKey(rand.Reader, 2048)
 	must(t, err)
-	server := echoingProvider(t, key)
-	network.Admit(server.Listener.Addr().String())
+	server := echoingProvider(t, network, key)
 	w.Dialer = network.Dialer()
 	(&idp{Issuer: server.URL, Authority: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))}).set(t, w, nil)
 	public, err := x509.MarshalPKIXPublicKey(key.Public())

@@ -8,7 +8,6 @@ package staff
 import (
 	"context"
 	"log/slog"
-	"net"
 	"slices"
 	"time"
 
@@ -51,8 +50,8 @@ type Config struct {
 	Keys    *keys.Store
 	Log     *slog.Logger
 	Allow   egress.Networks // networks a provider may be in (egress.PrivateNetworks)
-	Dialer  net.Dialer      // see egress.Sender
-	Pause   time.Duration   // duration of a failed sign-in (1 s)
+	Dialer  egress.Dialer
+	Pause   time.Duration // duration of a failed sign-in (1 s)
 	// DemoSecret opens the demo sign-in. It is empty unless the node runs as a demo.
 	DemoSecret string
 }

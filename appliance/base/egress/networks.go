@@ -3,14 +3,11 @@
 package egress
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
-	"syscall"
 )
 
 var (
@@ -87,20 +84,4 @@ func IsBlocked(a netip.Addr) bool { return blockedNetworks().contains(a) }
 func (n Networks) contains(a netip.Addr) bool {
 	a = a.Unmap().WithZone("")
 	return slices.ContainsFunc(n, func(p netip.Prefix) bool { return p.Contains(a) })
-}
-
-// Restrict returns a copy of base that connects only to these networks. It checks each resolved address just before
-// the connection, so a name cannot resolve differently in between. The ControlContext of base runs after the check.
-func (n Networks) Restrict(base net.Dialer) *net.Dialer {
-	next := base.ControlContext
-	base.ControlContext = func(ctx context.Context, network, address string, c syscall.RawConn) error {
-		if a, err := netip.ParseAddrPort(address); err != nil || !n.Allows(a.Addr()) {
-			return fmt.Errorf("%w: %s", ErrForbidden, address)
-		}
-		if next == nil {
-			return nil
-		}
-		return next(ctx, network, address, c)
-	}
-	return &base
 }

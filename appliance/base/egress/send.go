@@ -69,9 +69,9 @@ func (f *Failure) Text() string {
 
 // Sender sends signed messages, to allowed addresses only.
 type Sender struct {
-	Allow     Networks   // nil means PrivateNetworks
-	Authority string     // CA file; if empty, only the host's CAs are trusted
-	Dialer    net.Dialer // tests replace its resolver and intercept its connections
+	Allow     Networks // nil means PrivateNetworks
+	Authority string   // CA file; if empty, only the host's CAs are trusted
+	Dialer    Dialer
 }
 
 // Message is a JSON request that is signed as in Standard Webhooks.
@@ -106,7 +106,7 @@ func (s Sender) newClient() (*http.Client, error) {
 	}
 	return &http.Client{
 		Transport: &http.Transport{ // no Proxy: it would hide the destination from the check
-			DialContext: s.networks().Restrict(s.Dialer).DialContext, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+			DialContext: s.networks().Restrict(s.Dialer), TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 			DisableKeepAlives: true, DisableCompression: true, MaxResponseHeaderBytes: maxHeaders,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"testing"
@@ -26,12 +25,10 @@ func post(t *testing.T, s egress.Sender, url string) *egress.Failure {
 	return f
 }
 
-// intercepted returns a sender that cannot connect. It proves that first, with a server of the test.
+// intercepted returns a sender that cannot connect. It proves that first, with a port that nothing can listen on.
 func intercepted(t *testing.T, allow egress.Networks) (egress.Sender, *egresstest.Network) {
 	t.Helper()
-	own := httptest.NewServer(http.NotFoundHandler())
-	defer own.Close()
-	if f := post(t, egress.Sender{Allow: loopback(), Dialer: egresstest.New().Dialer()}, own.URL); !errors.Is(f, egresstest.ErrIntercepted) {
+	if f := post(t, egress.Sender{Allow: loopback(), Dialer: egresstest.New().Dialer()}, "http://127.0.0.1:0"); !errors.Is(f, egresstest.ErrIntercepted) {
 		t.Fatalf("the sender does not use the test's dialer: %v", f)
 	}
 	network := egresstest.New()
@@ -97,10 +94,9 @@ func TestOtherSchemesAreNeverDialled(t *testing.T) {
 // The target is in an allowed network, so only the refusal to follow keeps the sender from it.
 func TestRedirectIsNeverDialled(t *testing.T) {
 	s, network := intercepted(t, append(loopback(), egress.PrivateNetworks()...))
-	receiver := httptest.NewServer(http.RedirectHandler("https://10.0.0.1/", http.StatusTemporaryRedirect))
-	defer receiver.Close()
+	receiver := network.NewServer(t, http.RedirectHandler("https://10.0.0.1/", http.StatusTemporaryRedirect))
+	receiver.Start()
 	own := receiver.Listener.Addr().String()
-	network.Admit(own)
 	if f := post(t, s, receiver.URL); f.Code != egress.Redirected || !slices.Equal(network.Attempts(), []string{own}) {
 		t.Errorf("%v; attempts: %q", f, network.Attempts())
 	}

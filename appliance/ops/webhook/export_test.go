@@ -1,15 +1,11 @@
 package webhook
 
-import (
-	"context"
-	"net"
-
-	"gatehouse/appliance/base/egress"
-)
+import "gatehouse/appliance/base/egress"
 
 // Control checks a connection against the allowlist without dialling.
 func Control(n egress.Networks, address string) error {
-	return n.Restrict(net.Dialer{}).ControlContext(context.Background(), "tcp", address, nil)
+	_, err := n.CheckDestination(address)
+	return err
 }
 
 // CheckAddress validates a webhook's URL.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -48,7 +47,7 @@ type Config struct {
 
 	Allow     egress.Networks // networks that events may be sent to (Private)
 	Authority string          // file of CA certificates to trust in addition to the host's
-	Dialer    net.Dialer      // see egress.Sender
+	Dialer    egress.Dialer
 	Log       *slog.Logger
 
 	// RetryDelays are the delays after the first failed attempts (1 s, 5 s, 30 s, 5 min, 30 min). Later

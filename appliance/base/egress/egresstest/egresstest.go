@@ -1,5 +1,6 @@
 // Package egresstest provides a dialer for tests of outbound requests. It resolves names in memory and records each
 // connection instead of opening it, so that a test reaches no other socket even if the check under test fails.
+// Servers that a test needs can run in memory too.
 package egresstest
 
 import (
@@ -12,9 +13,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 
 	"golang.org/x/net/dns/dnsmessage"
+
+	"gatehouse/appliance/base/egress"
 )
 
 // ErrIntercepted means that a connection was recorded and not opened.
@@ -24,6 +26,7 @@ var ErrIntercepted = errors.New("the test intercepted the connection")
 type Network struct {
 	mu                          sync.Mutex
 	names                       map[string]netip.Addr
+	server                      *listener // nil until NewServer
 	admitted, lookups, attempts []string
 }
 
@@ -60,8 +63,8 @@ func (n *Network) Attempts() []string {
 }
 
 // Dialer returns a dialer that uses this network.
-func (n *Network) Dialer() net.Dialer {
-	return net.Dialer{ControlContext: n.intercept, Resolver: &net.Resolver{PreferGo: true,
+func (n *Network) Dialer() egress.Dialer {
+	return egress.Dialer{Intercept: n.intercept, InMemory: n.connect, Resolver: &net.Resolver{PreferGo: true,
 		Dial: func(context.Context, string, string) (net.Conn, error) {
 			client, server := net.Pipe()
 			go n.serveQuery(server)
@@ -69,12 +72,11 @@ func (n *Network) Dialer() net.Dialer {
 		}}}
 }
 
-func (n *Network) intercept(_ context.Context, _, address string, _ syscall.RawConn) error {
+func (n *Network) intercept(a netip.AddrPort) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.attempts = append(n.attempts, address)
-	a, err := netip.ParseAddrPort(address)
-	if err == nil && a.Addr().IsLoopback() && (slices.Contains(n.admitted, address) || slices.Contains(n.admitted, a.Addr().String())) {
+	n.attempts = append(n.attempts, a.String())
+	if a.Addr().IsLoopback() && (slices.Contains(n.admitted, a.String()) || slices.Contains(n.admitted, a.Addr().String())) {
 		return nil
 	}
 	return ErrIntercepted
