@@ -2723,7 +2723,10 @@ type ListVersion struct {
 	Changed int `json:"changed"`
 
 	// CheckedAt When the publisher's latest was imported last and said the same
-	CheckedAt  time.Time `json:"checked_at"`
+	CheckedAt time.Time `json:"checked_at"`
+
+	// Content Of the active and the waiting version: the hash of its files, as in the audit log
+	Content    *string   `json:"content,omitempty"`
 	Entries    int       `json:"entries"`
 	Files      []string  `json:"files"`
 	Format     string    `json:"format"`

@@ -7020,6 +7020,7 @@ components:
         id: {type: string}
         format: {type: string}
         files: {type: array, items: {type: string}}
+        content: {type: string, description: "Of the active and the waiting version: the hash of its files, as in the audit log"}
         published: {type: string, format: date-time, description: By the publisher; absent if the files do not say}
         entries: {type: integer}
         names: {type: integer}

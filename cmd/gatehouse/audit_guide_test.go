@@ -36,6 +36,7 @@ func TestAuditorsGuide(t *testing.T) {
 		does[api.ScreeningList](t, s, "officer", "lists", "activate", l.Name)
 	}
 	does[api.Policy](t, s, "admin", "rules", "activate", write("rules.yaml", []byte("# Ours\r\nformat: 1\r\nname: bank\r\nversion: q3\r\nextends: default")))
+	does[api.Policy](t, s, "admin", "settings", "activate", write("settings.yaml", []byte("\ufeffformat: 1\r\nbranding: {name: Specimen Bank}\r\n\r\n")))
 	before := s.Address
 	s.stop(t) // so that the hashes come from what is stored
 	s.start(t)
@@ -64,11 +65,12 @@ func TestAuditorsGuide(t *testing.T) {
 	}
 	shell(blocks[3][1], "END="+end[1])
 
-	events := shell(strings.Replace(regexp.MustCompile("`(tar -xOf.*?)`").FindStringSubmatch(guide)[1], "SESSION", session, 1))
+	events := shell(strings.Replace(regexp.MustCompile("`(tar -xOf.*?SESSION)`").FindStringSubmatch(guide)[1], "SESSION", session, 1))
 	members := unpack(t, readFile(t, dir+"/q3.ekab"))
 	reports := []string{string(readFile(t, dir+"/q3.html")), string(members[len(members)-1].body)}
 	hashes := regexp.MustCompile(`[0-9a-f]{64}`).FindAllString(shell(blocks[4][1]), -1)
 	facts := []string{`"rules_sha256":"`, `"rules_sha256":"`, `"default_rules_sha256":"`, `"mandatory_rules_sha256":"`,
+		`"settings_sha256":"`, `"settings_sha256":"`,
 		`"content_un":"sha256:`, `"content_ofac-sdn":"sha256:`, `"content_watch":"salted-sha256:`}
 	if len(hashes) != len(facts) {
 		t.Fatalf("the guide's commands print %q", hashes)
@@ -78,7 +80,14 @@ func TestAuditorsGuide(t *testing.T) {
 			t.Errorf("%s%s is missing from a report, or from\n%s", facts[i], hash, events)
 		}
 	}
-	for action, hash := range map[string]string{"rules.activate": hashes[0], "list.import": hashes[6]} {
+	for action, hash := range map[string]string{"rules.activate": hashes[0], "config.activate": hashes[4], "list.import": hashes[8]} {
 		shell(fmt.Sprintf(`tar -xOf q3.ekab --wildcards 'entries/*' | grep '"action":"%s"' | grep %s`, action, hash))
 	}
+	if shown := shell("gatehouse lists show watch"); !strings.Contains(shown, "salted-sha256:"+hashes[8]) {
+		t.Errorf("the list is shown without its hash:\n%s", shown)
+	}
+	// Files that were saved on Windows.
+	shell(`gatehouse audit keygen --disclosure --out key
+		for f in bank.policy key; do sed 's/$/\r/' $f | iconv -t UTF-16 >wide && cat wide >$f; done
+		gatehouse audit verify q3.ekab --trust bank.policy --secret key`)
 }

@@ -7,7 +7,7 @@ import (
 
 // What each command sends, and what it prints.
 func TestPolicyCommands(t *testing.T) {
-	counts := reply{200, map[string]any{"version": 2, "document": "format: 1\n# \x1b[2J\n", "current": 2, "since": at, "revision": 7, "approved_by": "cli_2",
+	counts := reply{200, map[string]any{"version": 2, "document": "format: 1\r\n# a\tb", "current": 2, "since": at, "revision": 7, "approved_by": "cli_2",
 		"waiting": map[string]any{"change": 9, "version": 3, "proposed_by": "cli_1", "proposed_at": at},
 		"earlier": []any{map[string]any{"version": 1, "created_at": at, "created_by": "cli_1"}}}}
 	tried := reply{200, map[string]any{"cases": 3, "sessions": 2,
@@ -26,7 +26,7 @@ func TestPolicyCommands(t *testing.T) {
 		args, asks, body string
 		says             []string
 	}{
-		{"rules show --version 2", "GET /v1/rules?version=2", "", []string{"format: 1\n#  [2J"}},
+		{"rules show --version 2", "GET /v1/rules?version=2", "", []string{"format: 1\r\n# a\tb"}},
 		{"rules activate" + file, "POST /v1/rules", `{"document":"format: 1\n"}`,
 			[]string{"version 2", "approved by cli_2", "is change 9", "gatehouse rules approve 9", "version 1"}},
 		{"rules activate --version 0", "POST /v1/rules/undo", `{"version":0}`, nil},

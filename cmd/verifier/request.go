@@ -31,9 +31,9 @@ func readOptions(request, read js.Value) (bundle.Options, error) {
 		field, name string
 		parse       func([]byte) error
 	}{
-		{"trust", "trust policy", func(b []byte) (err error) { o.Policy, err = trust.ParsePolicy(b); return err }},
-		{"state", "state file", func(b []byte) (err error) { o.State, err = trust.ParseState(b); return err }},
-		{"secret", "secret key", func(b []byte) (err error) { o.Secret, err = bundle.ParseSecret(string(b)); return err }},
+		{"trust", "trust policy", func(b []byte) (err error) { o.Policy, err = trust.ParseSaved(b, trust.ParsePolicy); return err }},
+		{"state", "state file", func(b []byte) (err error) { o.State, err = trust.ParseSaved(b, trust.ParseState); return err }},
+		{"secret", "secret key", func(b []byte) (err error) { o.Secret, err = bundle.ParseSecret(string(trust.PlainText(b))); return err }},
 	} {
 		if !request.Get(f.field).Truthy() {
 			continue

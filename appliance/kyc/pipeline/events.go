@@ -63,6 +63,9 @@ func (p *Pipeline) auditEvents(c access.Caller, u *keys.Subject, row *command.Se
 	if err := p.policies.IdentifyRules(made, by.Rules); err != nil {
 		return nil, err
 	}
+	if err := p.policies.IdentifySettings(made, by); err != nil {
+		return nil, err
+	}
 	made.PolicyVersion, made.Models = r.Rules, models
 	made.Facts["outcome"] = came
 	if rules := records.Outcome(r.Decision); rules != came { // a reviewer requested the pictures, and decides

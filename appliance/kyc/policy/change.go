@@ -290,9 +290,12 @@ func (k *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	e := activationEvent(c, kind)
 	e.Facts = map[string]string{"changes": strconv.Itoa(len(d.Changes)), "sha256": fmt.Sprintf("%x", d.sum)}
 	if kind == state.Rules {
-		if err := k.IdentifyRules(e, d.Rules); err != nil {
-			return nil, err
-		}
+		err = k.IdentifyRules(e, d.Rules)
+	} else {
+		err = k.identifySettings(e, hashText(text))
+	}
+	if err != nil {
+		return nil, err
 	}
 	s, err := k.activeVersion(ctx, c.Tenant, kind)
 	if err != nil {

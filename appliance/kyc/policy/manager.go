@@ -63,10 +63,11 @@ func New(c Config) (*Manager, error) {
 
 // documents holds a tenant's parsed rules and settings, which do not depend on a model pack.
 type documents struct {
-	Settings  *Settings
-	Layouts   []*layout.Layout // those of Settings, parsed
-	baseRules *ruleset.Rules   // the rules before the settings are applied
-	rules     *ruleset.Rules
+	Settings     *Settings
+	Layouts      []*layout.Layout // those of Settings, parsed
+	baseRules    *ruleset.Rules   // the rules before the settings are applied
+	rules        *ruleset.Rules
+	settingsHash string // of the settings' file; empty for the built-in ones and for a draft
 	// Version numbers; 0 is the built-in default.
 	RulesVersion, SettingsVersion uint64
 }
@@ -151,6 +152,9 @@ func (k *Manager) loadDocuments(tenant string) (*documents, error) {
 	}
 	p := newDocuments(rules, settings)
 	p.RulesVersion, p.SettingsVersion = numbers[0], numbers[1]
+	if p.settingsHash, err = k.hashSettings(tenant, numbers[1]); err != nil {
+		return nil, err
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.cache[tenant] = p

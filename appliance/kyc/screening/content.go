@@ -1,6 +1,7 @@
 package screening
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -8,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -33,9 +36,8 @@ func (s *Service) IdentifyLists(e *command.Event, lists []Source) {
 // nobody with it, and there is no hash.
 func (s *Service) addContent(e *command.Event, fact, version string) {
 	content, known := s.contents.Load(version)
-	supported := false
-	if err := s.State.View(func(v *state.View) error { supported = v.SupportsContentHashes(); return nil }); err != nil || !known || !supported {
-		return // if the state cannot be read, the event cannot be recorded either
+	if !known || !s.supportsContentHashes() {
+		return
 	}
 	e.Facts[fact] = content.(string)
 	size := 0
@@ -45,6 +47,54 @@ func (s *Service) addContent(e *command.Event, fact, version string) {
 	if size > maxFactBytes { // a refused leaf would stop the decision
 		delete(e.Facts, fact)
 	}
+}
+
+// Content returns the content hash of a version, or "" if its files cannot be read. Such a version must still be
+// shown and undone.
+func (s *Service) Content(ctx context.Context, tenant string, v *command.ListVersion) string {
+	if _, known := s.contents.Load(v.Id); !known {
+		files, err := s.storedFiles(tenant, v)
+		if err == nil {
+			err = s.hashStored(ctx, tenant, v, files)
+		}
+		if err != nil {
+			s.Log.Warn("cannot hash the files of a list", "version", v.Id, "error", err)
+		}
+	}
+	content, _ := s.contents.Load(v.Id)
+	text, _ := content.(string)
+	return text
+}
+
+// changeEvent returns the event for the activation or undo of a version of l. It identifies the version that takes
+// effect, which in an undo is not the one that the fact "version" names.
+func (s *Service) changeEvent(ctx context.Context, c access.Caller, action audit.Action, l *command.List, version string) *command.Event {
+	e := proposal.Event(c, action, "list", l.Name)
+	e.Facts = map[string]string{"version": version}
+	if !s.supportsContentHashes() {
+		return e
+	}
+	var next *command.ListVersion
+	fact := "content"
+	switch {
+	case action == audit.ListActivate && l.Waiting.GetId() == version:
+		next = l.Waiting
+	case action == audit.ListRollback && l.Active.GetId() == version:
+		next, fact = l.Before, "restored_content"
+		e.Facts["restored_version"] = cmp.Or(next.GetId(), "none")
+	}
+	if next != nil {
+		if content := s.Content(ctx, c.Tenant, next); content != "" {
+			e.Facts[fact] = content
+		}
+	}
+	return e
+}
+
+// supportsContentHashes is false if the state cannot be read, because then no event can be recorded either.
+func (s *Service) supportsContentHashes() (supported bool) {
+	err := s.State.View(func(v *state.View) error { supported = v.SupportsContentHashes(); return nil })
+	return err == nil && supported
 }
 
 // hashStored computes a version's content hash from its stored files. The state does not hold the hash, so versions

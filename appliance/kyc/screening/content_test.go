@@ -1,6 +1,7 @@
 package screening_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -50,5 +51,41 @@ func TestContentHashesFitIntoALeaf(t *testing.T) {
 	w.lists.IdentifyLists(e, []screening.Source{{List: l.Name, Version: l.Active.Id}})
 	if e.Facts["list_un"] != l.Active.Id || e.Facts["content_un"] != "" {
 		t.Errorf("%q, %q", e.Facts["list_un"], e.Facts["content_un"])
+	}
+}
+
+// lastEvent returns the data of the newest event in the bank's log.
+func (w *world) lastEvent() map[string]any {
+	w.t.Helper()
+	log := w.Store.State.Log(bank)
+	head, err := log.Head()
+	must(w.t, err)
+	b, err := log.Leaf(head.Size - 1)
+	must(w.t, err)
+	l, err := audit.DecodeLeaf(b)
+	must(w.t, err)
+	return l.Data
+}
+
+func TestUndoIdentifiesTheVersionInForce(t *testing.T) {
+	for _, version := range []uint32{4, command.Version} {
+		w := foundedAt(t, version)
+		first := w.activated(bank, "watch", map[string][]byte{"watch.csv": []byte("id,type,name\nw-1,person,Erika Mustermann\n")})
+		activation := w.lastEvent()
+		second := w.activated(bank, "watch", map[string][]byte{"watch.csv": []byte("id,type,name\nw-1,person,Erika Musterfrau\n")})
+		node := w.service() // has read neither version
+		_, err := node.Undo(t.Context(), officer(bank, "c"), "watch", second.Active.Id, nil)
+		if errors.Is(err, screening.ErrUndoProposed) {
+			_, err = node.Undo(t.Context(), officer(bank, "a"), "watch", second.Active.Id, nil)
+		}
+		must(t, err)
+		var restored, content any
+		if version > 4 {
+			restored, content = first.Active.Id, w.screeningFacts(w.lists, bank)["content_watch"]
+		}
+		if e := w.lastEvent(); e["version"] != second.Active.Id || e["restored_version"] != restored || e["restored_content"] != content ||
+			activation["content"] != content {
+			t.Errorf("version %d: %v after %v", version, e, activation)
+		}
 	}
 }

@@ -211,7 +211,7 @@ func (s *Service) Activate(ctx context.Context, c access.Caller, name, version s
 		return nil, err
 	}
 	p := &command.ActivateList{List: name, Version: version}
-	return s.proposeChange(ctx, c, name, version, audit.ListActivate, command.Type_ACTIVATE_LIST, p, idem, WhyFourEyes(l))
+	return s.proposeChange(ctx, c, name, s.changeEvent(ctx, c, audit.ListActivate, l, version), command.Type_ACTIVATE_LIST, p, idem, WhyFourEyes(l))
 }
 
 // Undo reactivates the version before the active one. If that needs four eyes, the first request
@@ -229,7 +229,8 @@ func (s *Service) Undo(ctx context.Context, c access.Caller, name, version strin
 			s.Log.Warn("cannot compare the versions of a list for an undo", "list", name, "error", err)
 		}
 	}
-	return s.proposeChange(ctx, c, name, version, audit.ListRollback, command.Type_UNDO_LIST, p, idem, whyUndoNeedsFourEyes(l, p.Loss))
+	e := s.changeEvent(ctx, c, audit.ListRollback, l, version)
+	return s.proposeChange(ctx, c, name, e, command.Type_UNDO_LIST, p, idem, whyUndoNeedsFourEyes(l, p.Loss))
 }
 
 // Remove removes a list that has no active version, and returns it. It first withdraws the list's remaining hits.
@@ -248,10 +249,8 @@ func (s *Service) Remove(ctx context.Context, c access.Caller, name string) (*co
 }
 
 // proposeChange changes the active version. cause is shown if that needs four eyes.
-func (s *Service) proposeChange(ctx context.Context, c access.Caller, name, version string, action audit.Action, t command.Type,
+func (s *Service) proposeChange(ctx context.Context, c access.Caller, name string, e *command.Event, t command.Type,
 	p proto.Message, idem *proposal.Idempotency, cause string) (*command.List, error) {
-	e := proposal.Event(c, action, "list", name)
-	e.Facts = map[string]string{"version": version}
 	a, err := s.Propose(ctx, c, t, p, idem, e)
 	if err != nil {
 		return nil, withFourEyesCause(err, cause)

@@ -3,6 +3,7 @@ package auditlog_test
 import (
 	"bytes"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -52,6 +53,12 @@ func TestBundlesOfClosedEpochs(t *testing.T) {
 	name, err := l.LogNameInEpoch(bank, 1)
 	must(t, err)
 	var p *problem.Problem
+	beyond := end + 1
+	for log, want := range map[string]string{bank: "the log began epoch 2", name: "epoch 1 was closed"} {
+		if _, err := l.Export(t.Context(), reader(), log, auditlog.Range{From: &beyond}, nil); !errors.As(err, &p) || !strings.Contains(p.Advice(), want) {
+			t.Errorf("a range beyond the end of %s: %v", log, err)
+		}
+	}
 	if _, err := l.Export(t.Context(), reader(), name, auditlog.Range{From: &seen.To}, nil); !errors.As(err, &p) || p.Kind != problem.Unavailable {
 		t.Errorf("a log whose end is not anchored: %v", err)
 	}

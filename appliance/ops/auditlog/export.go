@@ -207,7 +207,7 @@ func (l *Service) resolveRange(ctx context.Context, name string, h state.LogHead
 	if from < 0 || from > to || to > h.Size {
 		if from > h.Size || to > h.Size {
 			return 0, 0, problem.New(problem.BadValue, "the log has %d events, but the range needs %d", h.Size,
-				max(from, to)).WithField("to").WithAdvice("choose a range within the log; if an auditor has verified more events, the log was rolled back")
+				max(from, to)).WithField("to").WithAdvice(adviseBeyondEnd(name, h.Origin))
 		}
 		return 0, 0, problem.New(problem.BadValue, "the range starts at %d but ends at %d", from,
 			to).WithField("to").WithAdvice("choose an end that is not before the start")
@@ -216,6 +216,19 @@ func (l *Service) resolveRange(ctx context.Context, name string, h state.LogHead
 		return 0, 0, problem.New(problem.NotFound, "there is no event before the end of the range").WithAdvice("choose a later end")
 	}
 	return from, to, nil
+}
+
+// adviseBeyondEnd says what to do about a range that a log does not reach. Each epoch counts its events from 0.
+func adviseBeyondEnd(name, origin string) string {
+	_, _, epoch, err := audit.ParseOrigin(origin)
+	switch {
+	case isClosed(name):
+		return fmt.Sprintf("epoch %d was closed at that size, and any later events are lost: export the next epoch from 0", epoch)
+	case err == nil && epoch > 1:
+		return fmt.Sprintf("the log began epoch %d at event 0 after a restore or recovery: if the auditor's last bundle is of epoch %d, export the "+
+			"rest of it with --epoch %[2]d, and then this epoch from 0; if it is of epoch %[1]d, the log was rolled back", epoch, epoch-1)
+	}
+	return "choose a range within the log; if an auditor has verified more events, the log was rolled back"
 }
 
 // sizeAt returns the number of events before a time. It uses ts_mono, which never decreases.

@@ -46,6 +46,9 @@ func (s *Server) listResponse(ctx context.Context, l *command.List) api.Screenin
 		out.Active.State, out.LeftOut = ptrOrNil(api.ListState(s.Screening.Freshness(l))), ptrOrNil(!state.ListApplies(l))
 	}
 	for shown, v := range map[*api.ListVersion]*command.ListVersion{out.Active: l.Active, out.Waiting: l.Waiting} {
+		if v != nil {
+			shown.Content = ptrOrNil(s.Screening.Content(ctx, l.Tenant, v))
+		}
 		if all := s.Screening.Warnings(ctx, l.Tenant, v); len(all) > 0 {
 			shown.Warnings, shown.Outdated = &all, ptrOrNil(screening.Outdated(v, s.Now()) != "")
 		}

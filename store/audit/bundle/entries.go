@@ -98,6 +98,7 @@ func (c *verifier) checkLeaf(seq int64, b []byte) {
 	if isErasure(l.Action) {
 		line := erasureLine(l)
 		c.v.Erasures++
+		c.v.countLinked(l)
 		c.erasures.sum.Write(line)
 		c.erasures.size += int64(len(line))
 	}

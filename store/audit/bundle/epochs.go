@@ -63,13 +63,15 @@ func (c *verifier) checkEpoch() bool {
 		}
 		return false
 	}
-	earlier, _ := memory.PreviousEpoch(m.Origin)
+	earlier, seen := memory.PreviousEpoch(m.Origin)
 	head, known := memory.LastHead(m.Origin)
 	switch next, _ := audit.NextEpoch(earlier); {
 	case earlier == "":
 	case known && head.Before == nil:
 		c.addNote("%s continues %s, but it was never checked whether events were lost in between: the first event of %s states how many were kept",
 			m.Origin, earlier, m.Origin)
+	case known && next == m.Origin && seen.Size < head.Before.Size:
+		c.noteUnverified(earlier, head.Before.Size, seen.Size)
 	case known:
 	case next != m.Origin:
 		c.addFinding(stepStart, CodeStart, nil,
@@ -135,13 +137,19 @@ func (c *verifier) compareEpochs() {
 			earlier, seen.Size, seenDate(seen), s.before.Size)
 		return
 	case seen.Size < s.before.Size:
-		c.addNote("%s ended with %d events, and you have verified %d of them: until you verify a bundle of the others, it is not proven that the "+
-			"log was not rewritten", earlier, s.before.Size, seen.Size)
+		c.noteUnverified(earlier, s.before.Size, seen.Size)
 	}
 	if s.signed.Size > s.before.Size {
 		c.addNote("%s once had %d events, according to the log itself, and %d of them are lost: others may have seen them",
 			earlier, s.signed.Size, s.signed.Size-s.before.Size)
 	}
+}
+
+// noteUnverified records that the auditor has not verified the last events of a closed epoch.
+func (c *verifier) noteUnverified(origin string, ended, seen int64) {
+	c.v.Unverified += ended - seen
+	c.addNote("%s ended with %d events, and you have verified %d of them: until you verify a bundle of the others, it is not proven that the "+
+		"log was not rewritten", origin, ended, seen)
 }
 
 // reportLoss records that a log has lost events. This is a finding unless the auditor has accepted exactly

@@ -71,6 +71,9 @@ func (c *verifier) checkHeads() error {
 	if s := m.System; s != nil && !c.v.Closed {
 		c.checkContinuity(s.Origin, s.From, c.systemStart, s.To, c.systemEnd)
 	}
+	if f, other := c.v.Finding, c.o.State.OtherTenant(m.Origin); f != nil && f.Code == CodeStart && other != "" {
+		f.Detail = fmt.Sprintf("your state file is that of %s, but this bundle is of %s: keep one state file for each tenant", other, m.Origin)
+	}
 	if c.start != nil && c.end != nil {
 		if err := audit.VerifyConsistency(m.From, m.To, c.proof, c.start.Root, c.end.Root); err != nil {
 			c.reportFork(stepConsistency, c.start.note, c.end.note, c.tree.root(), c.proof, "%s: %s", m.Origin, err)
@@ -94,8 +97,11 @@ func (c *verifier) checkContinuity(origin string, from int64, start *trustedChec
 			"the bundle begins at size %d of %s, which you have not verified before: accept this as a first use, or ask for a bundle from the start",
 			from, origin)
 	case !known && from > 0:
+		if origin == c.m.Origin {
+			c.v.Unverified += from
+		}
 		c.addNote("first use of %s: the %d records before it were not verified", origin, from)
-	case !known && c.o.State != nil:
+	case !known && c.o.State != nil && origin == c.m.Origin && !c.o.State.Follows(origin):
 		c.addNote("this is the first bundle of %s in your state file: if you have verified one before, this is the wrong state file", origin)
 	case !known:
 	case last.Size == from && from > 0 && start == nil: // already reported as a bad signature

@@ -61,6 +61,16 @@ type Verdict struct {
 	Locations []DecisionCount `json:"locations,omitempty"`
 	Elsewhere int64           `json:"decisions_elsewhere,omitempty"`
 
+	// LinkedSubjects counts the subjects that were erased together with the subject of an erasure. LinkedErasures names
+	// them, for the first maxLinkedErasures erasures that have any.
+	LinkedSubjects int64           `json:"linked_subjects,omitempty"`
+	LinkedErasures []LinkedErasure `json:"linked_erasures,omitempty"`
+
+	// Unverified counts the events before the range that the auditor is known to have skipped.
+	Unverified int64 `json:"-"`
+	// Packed names the archive format of a file that must be unpacked first.
+	Packed string `json:"-"`
+
 	// Evidence is set if a fork can be proved to a third party.
 	Evidence *trust.Evidence `json:"evidence,omitempty"`
 

@@ -27,7 +27,7 @@ type Options struct {
 	FirstUse bool
 	// AcceptLoss accepts the loss of exactly this many previously verified events.
 	AcceptLoss int64
-	Nonce      string  // sent before the export; may be empty
+	Nonce      string  // sent before the export; may be empty; spaces around it are ignored
 	Secret     *Secret // decrypts the disclosures; nil leaves them encrypted
 	// Opened is called for each disclosed value that opens its commitment. The values are valid only if the
 	// verdict is good.
@@ -80,6 +80,9 @@ func Verify(ctx context.Context, r io.Reader, o Options) (*Verdict, error) {
 	if o.ClockTolerance == 0 {
 		o.ClockTolerance = 5 * time.Minute
 	}
+	if nonce := strings.TrimSpace(o.Nonce); nonce != "" { // a blank nonce must not switch the check off
+		o.Nonce = nonce
+	}
 	c := &verifier{o: o}
 	c.erasures.sum = sha256.New()
 	in := &inputReader{ctx: ctx, r: r, progress: o.Progress}
@@ -88,7 +91,7 @@ func Verify(ctx context.Context, r io.Reader, o Options) (*Verdict, error) {
 		return nil, in.err
 	}
 	if err != nil {
-		c.addFinding(stepManifest, CodeManifest, nil, "%s", err)
+		c.reportMalformed(in.head, err)
 	}
 	if c.v.Finding == nil {
 		c.v.Good = true
@@ -276,6 +279,7 @@ func (c *verifier) reportUntrusted(name string, err error) {
 type inputReader struct {
 	ctx      context.Context
 	r        io.Reader
+	head     []byte // the first maxMagic bytes
 	read     int64
 	reported int64
 	progress func(int64)
@@ -291,6 +295,7 @@ func (s *inputReader) Read(b []byte) (int, error) {
 		return 0, s.err
 	}
 	n, err := s.r.Read(b)
+	s.head = append(s.head, b[:min(n, maxMagic-len(s.head))]...)
 	s.read += int64(n)
 	if s.progress != nil && (s.read-s.reported >= often || err != nil) {
 		s.reported = s.read

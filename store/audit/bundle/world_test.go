@@ -232,7 +232,7 @@ func anchorLeaf(seq, size int64, root tlog.Hash) *audit.Leaf {
 func anchorOf(t testing.TB, system, log *memLog, size int64) *audit.Leaf {
 	t.Helper()
 	l := anchorLeaf(system.size(), size, log.root(t, size))
-	l.Log, l.Data["origin"] = system.origin, log.origin
+	l.Log, l.Data["origin"], l.Object.ID = system.origin, log.origin, strings.Split(log.origin, "/")[1]
 	return l
 }
 

@@ -63,7 +63,7 @@ func FuzzReadMemory(f *testing.F) {
 		if err := m.Write(again); err != nil {
 			t.Fatal(err)
 		}
-		if written, err := os.ReadFile(again); err != nil || !bytes.Equal(written, b) {
+		if written, err := os.ReadFile(again); err != nil || !bytes.Equal(written, b) && !bytes.Equal(written, trust.PlainText(b)) {
 			t.Fatalf("%q is written as %q: %v", b, written, err)
 		}
 	})

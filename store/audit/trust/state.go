@@ -79,7 +79,7 @@ func ReadState(path string) (*AuditorState, error) {
 	if err != nil {
 		return nil, err
 	}
-	m, err := ParseState(b)
+	m, err := ParseSaved(b, ParseState)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %s: %w: restore it from its last copy", ErrStateFile, path, err)
 	}
@@ -145,6 +145,28 @@ func (m *AuditorState) PreviousEpoch(origin string) (string, Head) {
 		}
 	}
 	return found, m.heads[found]
+}
+
+// Follows reports whether any epoch of the log was verified.
+func (m *AuditorState) Follows(origin string) bool {
+	_, known := m.LastHead(origin)
+	earlier, _ := m.PreviousEpoch(origin)
+	return known || earlier != "" || m.LaterEpoch(origin) != ""
+}
+
+// OtherTenant returns a verified log of another tenant in the same cluster, unless the state also follows origin.
+// Two tenants cannot share a state, because their bundles hold different ranges of the same system log.
+func (m *AuditorState) OtherTenant(origin string) string {
+	cluster, _, _, err := audit.ParseOrigin(origin)
+	if m == nil || err != nil || m.Follows(origin) {
+		return ""
+	}
+	for _, other := range slices.Sorted(maps.Keys(m.heads)) {
+		if c, t, _, err := audit.ParseOrigin(other); err == nil && c == cluster && t != audit.System {
+			return other
+		}
+	}
+	return ""
 }
 
 // EpochEnd returns how a log ended, as recorded in the first leaf of the next epoch.

@@ -127,7 +127,7 @@ func TestReadMemoryRefuses(t *testing.T) {
 		"an unknown member":   strings.Replace(good, `"size"`, `"trusted": true, "size"`, 1),
 		"a member twice":      strings.Replace(good, `"size": 5`, `"size": 6, "size": 5`, 1),
 		"another case":        strings.Replace(good, `"size"`, `"Size"`, 1),
-		"other white space":   strings.ReplaceAll(good, "\n", "\r\n"),
+		"other white space":   strings.ReplaceAll(good, "  ", "\t"),
 		"another size":        strings.Replace(good, `"size": 5`, `"size": 4`, 1),
 		"another root":        strings.Replace(good, root(t, 5, h).String(), root(t, 6, h).String(), 1),
 		"another log":         strings.Replace(good, `"`+log1+`"`, `"`+log2+`"`, 1),

@@ -12,8 +12,15 @@ import (
 func advise(v *bundle.Verdict, state *trust.AuditorState) string {
 	switch v.Code {
 	case bundle.CodeManifest:
+		if v.Packed != "" {
+			return "unpack the file, and verify the .ekab file that it contains."
+		}
 		return "get the file again, and compare its SHA-256 with the one printed by 'audit export'."
 	case bundle.CodeSignature, bundle.CodeUnknownKey:
+		if earlier, _ := state.PreviousEpoch(v.Origin); v.Code == bundle.CodeUnknownKey && earlier != "" && !isKnown(state, v.Origin) {
+			return fmt.Sprintf("the bundle is of %s, a later epoch than %s, as after a restore. Ask the bank for the reason and for its new "+
+				"policy, confirm the keys over a different channel than the bundles use, and verify with the same state file.", v.Origin, earlier)
+		}
 		return "compare the keys in your policy with the output of 'gatehouse audit trust' at the bank, over a different channel than the bundles " +
 			"use. Replaced keys stay in the policy, with the log sizes for which they are valid."
 	case bundle.CodeQuorum:
@@ -27,6 +34,8 @@ func advise(v *bundle.Verdict, state *trust.AuditorState) string {
 		last, ok := state.LastHead(v.Origin)
 		earlier, _ := state.PreviousEpoch(v.Origin)
 		switch {
+		case state.OtherTenant(v.Origin) != "":
+			return "verify the bundle with the state file of its own tenant. If it is that tenant's first bundle, start a new state file."
 		case ok && last.Size > v.To:
 			return fmt.Sprintf("ask the bank how many events its log has. If there are fewer than %d, the log was rolled back: keep your state "+
 				"file and this bundle. Otherwise this is an older bundle: ask for the one that starts at %[1]d.", last.Size)
@@ -36,7 +45,7 @@ func advise(v *bundle.Verdict, state *trust.AuditorState) string {
 			return "ask for the bundle described in the finding. For a closed epoch, create it with 'gatehouse audit export --epoch'."
 		case ok:
 			return fmt.Sprintf("ask for the bundle that starts where your last one ended: 'gatehouse audit export --from %d'. If the bank cannot "+
-				"create it, its log was rolled back: keep your state file.", last.Size)
+				"create it, and its log has no new epoch, the log was rolled back: keep your state file.", last.Size)
 		}
 		return "ask for a bundle from 0, or accept this starting point with --first-use if you have a reason to trust it."
 	case bundle.CodeFork:
@@ -61,6 +70,11 @@ func advise(v *bundle.Verdict, state *trust.AuditorState) string {
 	return ""
 }
 
+func isKnown(state *trust.AuditorState, origin string) bool {
+	_, known := state.LastHead(origin)
+	return known
+}
+
 // caveats returns what a good verdict does not prove, given what the auditor supplied.
 func caveats(v *bundle.Verdict, o *bundle.Options) (all []string) {
 	if o.State == nil {
@@ -83,7 +97,7 @@ func caveats(v *bundle.Verdict, o *bundle.Options) (all []string) {
 func proved(v *bundle.Verdict, o *bundle.Options) []string {
 	all := []string{"a key in your policy has signed the bundle and its checkpoints",
 		"every event of the range is present exactly once, in order and unchanged"}
-	if _, known := o.State.LastHead(v.Origin); known && !v.Closed {
+	if isKnown(o.State, v.Origin) && !v.Closed {
 		all = append(all, "the log continues the history that you verified before")
 	}
 	if v.Anchors > 0 {

@@ -57,6 +57,9 @@ func (o *Outcome) Headline() string {
 	return fmt.Sprintf("NOT GOOD: code %d, at step %s", o.Code, o.Finding.Step)
 }
 
+// maxShownErasures limits the erasures of linked subjects in Facts, so that a verdict fits on a screen.
+const maxShownErasures = 10
+
 // Fact is a labelled detail of a verdict. Its value may contain text from the bundle.
 type Fact struct {
 	Name  string `json:"name"`
@@ -101,6 +104,15 @@ func (o *Outcome) Facts() (all []Fact) {
 		add("decided", "%s: in further locations", plural(o.Elsewhere, "time"))
 	}
 	add("erasures", "%d", o.Erasures)
+	if o.LinkedSubjects > 0 {
+		add("also erased", "%s, which erasures.jsonl does not list", plural(o.LinkedSubjects, "linked subject"))
+	}
+	for _, e := range o.LinkedErasures[:min(len(o.LinkedErasures), maxShownErasures)] {
+		add("also erased", "with %s (event %d): %s", e.Subject, e.Seq, cmp.Or(strings.Join(e.Linked, ", "), "the event does not name them"))
+	}
+	if len(o.LinkedErasures) > maxShownErasures {
+		add("also erased", "for the others, see linked_subjects in the events subject.erase.restrict")
+	}
 	if o.Disclosed > 0 {
 		add("disclosed", "%s", plural(int64(o.Disclosed), "value"))
 	}

@@ -35,8 +35,12 @@ func (c *reportCounter) render(v *bundle.Verdict, version string) ([]byte, error
 	if err != nil {
 		return nil, err
 	}
+	limits := report.Limits{Notes: v.Notes, Unverified: v.Unverified}
+	if v.Loss != nil {
+		limits.Lost = v.Loss.Seen - v.Loss.Kept
+	}
 	c.report.SetVerified(report.Meta{Origin: v.Origin, Tenant: tenant, Cluster: cluster, From: v.From, To: v.To,
-		Start: reportHead(v.Start), End: reportHead(v.End), Nonce: v.Nonce, Anchors: v.Anchors, Version: version})
+		Start: reportHead(v.Start), End: reportHead(v.End), Nonce: v.Nonce, Anchors: v.Anchors, Version: version}, limits)
 	var b bytes.Buffer
 	err = c.report.Render(&b)
 	return b.Bytes(), err

@@ -23,6 +23,15 @@ func (r *Report) countRuleFiles(l *audit.Leaf) {
 	}
 }
 
+// countSettings counts a decision under the file of its settings.
+func (r *Report) countSettings(l *audit.Leaf) {
+	if version := dataString(l, "settings"); version != "" {
+		r.settingsFiles.add(l, version, cmp.Or(dataString(l, "settings_sha256"), notRecorded))
+	} else {
+		r.settingsFiles.add(l, "built-in", "no file")
+	}
+}
+
 // countLists counts a screening under each of its lists.
 func (r *Report) countLists(l *audit.Leaf) {
 	for _, fact := range slices.Sorted(maps.Keys(l.Data)) { // sorted, so that a full tally is deterministic
@@ -33,12 +42,14 @@ func (r *Report) countLists(l *audit.Leaf) {
 }
 
 func (r *Report) contentSection() section {
-	return section{ID: "content", Title: "Rules and lists in force",
+	return section{ID: "content", Title: "Rules, settings and lists in force",
 		Text: []string{"If a file that you hold has one of these hashes, exactly its content was in force. The auditor's guide gives the commands " +
 			"that calculate them."},
 		Tables: []table{
 			r.ruleFiles.wholeTable("rule-files", "Files of the rules that decided", "No verification was decided.",
 				column{"Rule set", code}, column{"File", words}, column{"SHA-256", code}),
+			r.settingsFiles.wholeTable("settings-files", "Files of the settings that applied to decisions", "No verification was decided.",
+				column{"Version", code}, column{"SHA-256", code}),
 			r.lists.wholeTable("lists", "Lists that people were compared with", "Nobody was compared with a list.",
 				column{"List", code}, column{"Version", code}, column{"Content", code}),
 		}}

@@ -48,7 +48,19 @@ func (k eventKind) description() string {
 // kindOf returns the kind of an action. The kinds are the categories of package audit, counted from 0.
 func kindOf(a audit.Action) eventKind { return eventKind(a.Category() - audit.CategoryVerification) }
 
-// revealsPersonalData reports whether an action shows a person's evidence or data to someone.
-func revealsPersonalData(a audit.Action) bool {
-	return a == audit.FaceSearch || kindOf(a) == access && a != audit.AccessAudit
+// revealsPersonalData reports whether an event shows a person's evidence or data to someone, or sends it to a service.
+func revealsPersonalData(l *audit.Leaf) bool {
+	a := l.Action
+	return a == audit.FaceSearch || a == audit.ConnectorQuery || isDisclosure(l) || kindOf(a) == access && a != audit.AccessAudit
+}
+
+// exportsPersonalData reports whether an event hands out personal data as an export. These are listed one by one.
+func exportsPersonalData(l *audit.Leaf) bool {
+	a := l.Action
+	return a == audit.SessionExport || a == audit.SubjectExport || a == audit.TenantExport || isDisclosure(l)
+}
+
+// isDisclosure reports whether an event is the export of a bundle with personal data.
+func isDisclosure(l *audit.Leaf) bool {
+	return l.Action == audit.AuditExport && dataString(l, "disclosures") == "true"
 }

@@ -22,7 +22,7 @@ type eventRow struct {
 func (t *eventList) add(l *audit.Leaf) {
 	e := eventRow{
 		seq: l.Seq, at: l.TS, result: l.Result,
-		what: actionLabel(l.Action), who: sanitise(actorLabel(l), maxText), object: sanitise(objectLabel(l), maxText),
+		what: eventLabel(l), who: sanitise(actorLabel(l), maxText), object: sanitise(objectLabel(l), maxText),
 		reason: sanitise(l.Reason, maxText), extra: formatDetails(l),
 	}
 	switch {

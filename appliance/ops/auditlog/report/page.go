@@ -25,6 +25,7 @@ type keyFigure struct{ Number, Text, Section string }
 type section struct {
 	ID, Title string
 	Text      []string
+	Items     []string // a list after the text
 	Tables    []table
 	Figure    *figure
 }

@@ -49,17 +49,20 @@ type Cosigner struct {
 type Report struct {
 	meta     Meta
 	verified bool // the reader's own verifier made the report
+	limits   Limits
 	coverage coverage
 	days     timeHistogram
 	test     bool // the log is a test tenant's
 
 	began, ended int64 // numbers of verifications
-	erased       int64 // number of erased subjects
+	erased       int64 // number of erased people
+	linked       int64 // number of their other subjects
 
 	kinds                    [numKinds]int64
 	outcomes, reasons        tally
 	rules, models            tally
 	ruleFiles, lists         tally // by content hash
+	settingsFiles            tally // by content hash
 	locations                tally // of decisions
 	ends                     tally // verifications that ended without a decision
 	reviews, reviewDecisions tally
@@ -70,6 +73,7 @@ type Report struct {
 	cosigners, anchors       tally
 	blocklist, deletions     eventList
 	changes, exports         eventList
+	releases                 eventList // of personal data in a file
 }
 
 // New returns an empty report.
@@ -77,7 +81,7 @@ func New(m Meta) *Report { return &Report{meta: m, coverage: coverage{next: m.Fr
 
 // SetVerified marks the report as counted from a bundle that was found good. m replaces the description of the
 // range, most of which a verifier knows only at the end.
-func (r *Report) SetVerified(m Meta) { r.meta, r.verified = m, true }
+func (r *Report) SetVerified(m Meta, l Limits) { r.meta, r.limits, r.verified = m, l, true }
 
 // Add counts the next leaf. Gaps are counted and shown. It returns ErrLeaf for a leaf of another log, outside
 // the range, or out of order.
@@ -110,8 +114,11 @@ func (r *Report) Add(l *audit.Leaf) error {
 	case settings, secrets:
 		r.changes.add(l)
 	}
-	if revealsPersonalData(l.Action) {
-		r.accesses.add(l, actorLabel(l), actionLabel(l.Action), l.Reason)
+	if revealsPersonalData(l) {
+		r.accesses.add(l, actorLabel(l), eventLabel(l), l.Reason)
+	}
+	if exportsPersonalData(l) {
+		r.releases.add(l)
 	}
 	if where, decided := l.DecisionLocation(); decided {
 		r.locations.add(l, cmp.Or(where.String(), "not recorded"))
@@ -145,6 +152,7 @@ func (r *Report) countAction(l *audit.Leaf) {
 	case audit.SubjectEraseRestrict:
 		if l.Result == audit.OK {
 			r.erased++
+			r.linked += l.LinkedErased()
 		}
 	case audit.AuditCosign:
 		r.cosigners.add(l, witnessName(l), objectLabel(l))
@@ -176,6 +184,7 @@ func (r *Report) countDecision(l *audit.Leaf) {
 	}
 	r.rules.add(l, l.Req.PolicyVersion)
 	r.countRuleFiles(l)
+	r.countSettings(l)
 	for _, m := range l.Req.Models {
 		r.models.add(l, m)
 	}

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -23,7 +24,17 @@ func (r *Report) buildPage() *page {
 		p.Glance = append(p.Glance, f)
 	}
 	glance("range", run.leaves, "event", "events")
-	glance("range", run.missing, "missing event", "missing events")
+	within := ""
+	if r.limits.Lost > 0 || r.limits.Unverified > 0 {
+		within = " within this range"
+	}
+	glance("range", run.missing, "missing event"+within, "missing events"+within)
+	if r.limits.Lost > 0 {
+		glance("limits", r.limits.Lost, "lost event, accepted by the auditor", "lost events, accepted by the auditor")
+	}
+	if r.limits.Unverified > 0 {
+		glance("limits", r.limits.Unverified, "earlier event never verified", "earlier events never verified")
+	}
 	glance("decisions", r.began, "verification started", "verifications started")
 	glance("decisions", r.outcomes.events, "decision", "decisions")
 	glance("access", r.accesses.events, "access to evidence or personal data", "accesses to evidence or personal data")
@@ -34,6 +45,9 @@ func (r *Report) buildPage() *page {
 	p.Sections = []section{
 		r.rangeSection(&run), r.kindSection(), r.decisionSection(), r.contentSection(), r.reviewSection(), r.accessSection(), r.duplicateSection(),
 		r.deletionSection(), r.changeSection(), r.denialSection(), r.refusalSection(), r.clockSection(&run), r.checkpointSection(), r.logAccessSection(),
+	}
+	if r.verified {
+		p.Sections = slices.Insert(p.Sections, 0, r.limits.section())
 	}
 	return p
 }
@@ -116,7 +130,9 @@ func (r *Report) kindSection() section {
 func (r *Report) decisionSection() section {
 	return section{ID: "decisions", Title: "Verifications and decisions",
 		Text: []string{fmt.Sprintf("%s started, %s made, %s ended without a decision.",
-			pluralise(r.began, "verification", "verifications"), pluralise(r.outcomes.events, "decision", "decisions"), formatInt(r.ended))},
+			pluralise(r.began, "verification", "verifications"), pluralise(r.outcomes.events, "decision", "decisions"), formatInt(r.ended)),
+			"The hash after a rule set's version tells apart the rules as they were compiled, including the built-in ones. It is not the hash of " +
+				"a file: those are under “Rules, settings and lists in force”."},
 		Tables: []table{
 			r.outcomes.shareTable("outcomes", "Decisions by outcome", "outcome", "No verification was decided.", column{"Outcome", code}),
 			r.reasons.shareTable("reasons", "Decisions by reason; a decision may have several", "reason", "No decision has a reason.",
@@ -148,6 +164,7 @@ func (r *Report) accessSection() section {
 		Tables: []table{
 			r.accesses.timeTable("accesses", "Who looked at what, and why", "row", "Nobody looked at evidence or personal data.",
 				column{"Who", code}, column{"What", words}, column{"Purpose", code}),
+			r.releases.table("releases", "Exports of personal data: "+formatInt(r.releases.n), "No personal data was exported."),
 		}}
 }
 
@@ -160,17 +177,22 @@ func (r *Report) duplicateSection() section {
 }
 
 func (r *Report) deletionSection() section {
-	return section{ID: "deletion", Title: "Erasures and deletions",
-		Text: []string{pluralise(r.erased, "person was", "people were") + " erased: their stored data can no longer be read."},
+	text := []string{pluralise(r.erased, "person was", "people were") + " erased: their stored data can no longer be read."}
+	if r.linked > 0 {
+		text = append(text, pluralise(r.linked, "linked subject was", "linked subjects were")+" erased with them. The details of an erasure name "+
+			"the person's other subjects as linked_subjects.")
+	}
+	return section{ID: "deletion", Title: "Erasures and deletions", Text: text,
 		Tables: []table{
 			r.deletions.table("deletions", "Erasures, deletions and legal holds: "+formatInt(r.deletions.n), "Nothing was erased or deleted."),
 		}}
 }
 
 func (r *Report) changeSection() section {
-	return section{ID: "changes", Title: "Changes to settings, members and keys", Tables: []table{
-		r.changes.table("changed", "Changes: "+formatInt(r.changes.n), "Nothing was changed."),
-	}}
+	return section{ID: "changes", Title: "Changes to settings, members and keys",
+		Text: []string{"In a change of rules or settings, rules_sha256 and settings_sha256 are the hashes of the files, whereas sha256 covers " +
+			"the document converted to JSON. After a list is undone, restored_version is in force."},
+		Tables: []table{r.changes.table("changed", "Changes: "+formatInt(r.changes.n), "Nothing was changed.")}}
 }
 
 func (r *Report) denialSection() section {

@@ -16,11 +16,11 @@ import (
 )
 
 // Display limits in bytes for untrusted text. They fit the longest code in a leaf, the names of a few keys,
-// and some data fields.
+// and the data of an erasure with 32 linked subjects.
 const (
 	maxText    = 128
 	maxMeta    = 1024
-	maxDetails = 256
+	maxDetails = 1280
 )
 
 // sanitise makes untrusted text safe to show. It replaces unprintable and bidirectional control characters,
@@ -62,9 +62,21 @@ func witnessName(l *audit.Leaf) string {
 
 func actionLabel(a audit.Action) string { return cmp.Or(a.Description(), sanitise(string(a), maxText)) }
 
-// formatDetails formats an event's data, sorted by field name.
+// eventLabel is actionLabel, except where the action alone would mislead.
+func eventLabel(l *audit.Leaf) string {
+	switch {
+	case isDisclosure(l):
+		return "a bundle with personal data was exported for an auditor"
+	case l.Action == audit.ListRollback && dataString(l, "restored_version") == "none":
+		return "a screening list was undone, and no version of it is in force"
+	}
+	return actionLabel(l.Action)
+}
+
+// formatDetails formats an event's data, sorted by field name. It omits whole fields, so that no hash is cut.
 func formatDetails(l *audit.Leaf) string {
 	var all []string
+	size := 0
 	for _, name := range slices.Sorted(maps.Keys(l.Data)) {
 		var v string
 		switch d := l.Data[name].(type) {
@@ -75,9 +87,17 @@ func formatDetails(l *audit.Leaf) string {
 		default:
 			v = fmt.Sprint(d)
 		}
-		all = append(all, name+": "+v)
+		if l.Action == audit.ListRollback && name == "version" {
+			name = "undone version"
+		}
+		field := sanitise(name+": "+v, maxMeta)
+		if size += len(field) + len("; "); size > maxDetails {
+			all = append(all, "and "+pluralise(int64(len(l.Data)-len(all)), "more field", "more fields"))
+			break
+		}
+		all = append(all, field)
 	}
-	return sanitise(strings.Join(all, "; "), maxDetails)
+	return strings.Join(all, "; ")
 }
 
 // formatInt formats n with thousands separators: 1,234,567.

@@ -40,8 +40,9 @@ same bytes, except for the time of the signature.
 --nonce is a text chosen by the auditor. It is written to the log once, before the
 export, which proves that the bundle is not older than the auditor's request.
 
---epoch exports a log that was closed by 'data recover', by default up to its end. Use
-it to give an auditor the events of the closed log that they have not verified yet.
+After a restore or 'data recover', the log starts again at 0 in a new epoch. --epoch
+exports a closed epoch, by default up to its end. Use it to give an auditor the events
+of the closed log that they have not verified yet.
 
 --disclose-to adds the personal data of the events, which the log itself holds only as
 hashes (commitments). The data is encrypted with the auditor's key ('gatehouse
@@ -62,7 +63,7 @@ Example:
 			fs.StringVar(&e.out, "out", "", "write the bundle to this `FILE`")
 			fs.BoolVar(&e.force, "force", false, "overwrite an existing file")
 			e.log = defineLogFlag(fs)
-			fs.IntVar(&e.epoch, "epoch", 0, "export the log of epoch `N`, closed by 'data recover', instead of the current one")
+			fs.IntVar(&e.epoch, "epoch", 0, "export the log of epoch `N`, closed by a restore or 'data recover', instead of the current one")
 			defineCluster(fs, &e.cluster)
 			return e.run
 		},
@@ -146,11 +147,11 @@ func (e *exportFlags) auditRange() (part api.AuditRange, err error) {
 	if err := cli.CheckPurpose(e.purpose); err != nil {
 		return part, err
 	}
-	b, err := cli.ReadSmall(e.recipient, maxKeyFileSize)
+	b, err := readText(e.recipient, maxKeyFileSize)
 	if err != nil {
 		return part, err
 	}
-	text := strings.TrimSpace(string(b))
+	text := strings.Join(strings.Fields(string(b)), "") // mail programs wrap its long line
 	part.Recipient = &text
 	return part, nil
 }

@@ -58,7 +58,7 @@ func checkFork(c *cli.Call, file string, files *auditorFiles) error {
 	if err != nil {
 		return err
 	}
-	e, err := trust.ParseEvidence(b)
+	e, err := trust.ParseSaved(b, trust.ParseEvidence)
 	if err != nil {
 		return &cli.InputError{File: file, Err: err}
 	}

@@ -124,5 +124,5 @@ func readSecretKeyFile(name string) ([]byte, error) {
 		return nil, &cli.InputError{File: name,
 			Err: fmt.Errorf("the file's mode is %04o, so other users may be able to read the key; run chmod 600 on it", st.Mode().Perm())}
 	}
-	return cli.ReadSmall(name, maxSecretKey)
+	return readText(name, maxSecretKey)
 }

@@ -69,15 +69,15 @@ Example:
 					if *witness == "" {
 						return fmt.Errorf("%w: requires --witness FILE", cli.ErrUsage)
 					}
-					checkpoint, err := cli.ReadSmall(args[0], audit.MaxCheckpoint)
+					checkpoint, err := readText(args[0], audit.MaxCheckpoint)
 					if err != nil {
 						return err
 					}
-					key, err := cli.ReadSmall(*witness, maxKeyFileSize)
+					key, err := readText(*witness, maxKeyFileSize)
 					if err != nil {
 						return err
 					}
-					if strings.HasPrefix(string(key), "PRIVATE+KEY+") {
+					if strings.Contains(string(key), "PRIVATE+KEY+") {
 						return &cli.InputError{File: *witness,
 							Err: errors.New("the file contains the secret key, which is never sent; use the public key in FILE.pub")}
 					}

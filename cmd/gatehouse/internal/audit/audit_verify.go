@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/ops/auditlog/auditor"
@@ -38,7 +39,7 @@ printed by 'gatehouse audit trust', and the witnesses that must have cosigned. C
 the keys with the bank over a different channel than the bundles.
 
 --state names the file that records what you verified last. Keep one state file for each
-series of bundles. The file is updated after each good bundle, and the next bundle must
+tenant. The file is updated after each good bundle, and the tenant's next bundle must
 begin where that bundle ended. This reveals withheld records and rewritten logs. Make
 sure that only you can write to the file. A lock file, FILE.lock, prevents concurrent
 runs. If your first bundle does not start at the beginning of its log, accept it with
@@ -60,7 +61,8 @@ audit keygen --disclosure'). --disclosed writes that data to a file (mode 0600) 
 lines, with the fields seq, action, subject, field and value.
 
 --report counts a report from the verified events. Unlike the report.html in the bundle,
-it does not rely on the bank. It also lists the hashes of the rules and lists in force.
+it does not rely on the bank. It repeats what the verdict does not prove, and lists the
+hashes of the rules, settings and lists in force.
 
 If a log contradicts itself (exit code 31), the evidence is written to BUNDLE.fork.json
 or the file named by --evidence. Anyone who has your policy can check it with 'gatehouse
@@ -258,7 +260,7 @@ func defineAcceptLoss(fs *flag.FlagSet, to *int64) {
 
 func defineNonce(fs *flag.FlagSet, to *string) {
 	fs.Func("nonce", "the bundle must contain this `TEXT`, which you gave the bank before the export", func(text string) error {
-		if *to = text; text == "" { // for example from an unset shell variable
+		if *to = text; strings.TrimSpace(text) == "" { // for example from an unset shell variable
 			return errors.New("the nonce is empty")
 		}
 		return nil
@@ -281,7 +283,7 @@ func (a *auditorFiles) loadPolicy() (*trust.Policy, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, err := trust.ParsePolicy(b)
+	p, err := trust.ParseSaved(b, trust.ParsePolicy)
 	if err != nil {
 		return nil, &cli.InputError{File: a.trust, Err: err}
 	}

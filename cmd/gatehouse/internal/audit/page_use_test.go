@@ -103,7 +103,7 @@ func TestPageInUse(t *testing.T) {
 		b.Choose("#trust", "policy", []byte("garbage"))
 		b.verify("trust", "cannot be used as the trust policy")
 		b.Choose("#trust", "policy", read(t, dir, "policy"))
-		b.verify("headline", "Good: 7 records", "What this proves", "What this does not prove", "Rules and lists in force")
+		b.verify("headline", "Good: 7 records", "What this proves", "What this does not prove", "Rules, settings and lists in force")
 		b.accessible("good")
 		state := b.download("state", "seen.state")
 

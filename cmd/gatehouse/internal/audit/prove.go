@@ -50,7 +50,7 @@ func loadTrustedKeys(ctx context.Context, n *client.Client, log api.Log, file st
 	if err != nil {
 		return nil, err
 	}
-	p, err := trust.ParsePolicy(b)
+	p, err := trust.ParseSaved(b, trust.ParsePolicy)
 	if err != nil {
 		return nil, &cli.InputError{File: file,
 			Err: fmt.Errorf("the file contains no log key: %w; use one line of the form <origin>+<hash>+<key>, or the output of 'audit trust'", err)}
@@ -235,7 +235,7 @@ type consistencyResult struct {
 
 // verifyConsistency checks that the current log extends the checkpoint in file.
 func verifyConsistency(ctx context.Context, n *client.Client, log api.Log, file, policy string) (*consistencyResult, error) {
-	b, err := cli.ReadSmall(file, audit.MaxCheckpoint)
+	b, err := readText(file, audit.MaxCheckpoint)
 	if err != nil {
 		return nil, err
 	}

@@ -54,7 +54,7 @@ func checkCertificate(c *cli.Call, file string, files *auditorFiles) error {
 	if err != nil {
 		return err
 	}
-	b, err := cli.ReadSmall(file, audit.MaxCheckpoint)
+	b, err := readText(file, audit.MaxCheckpoint)
 	if err != nil {
 		return err
 	}

@@ -292,6 +292,7 @@ func describeList(l *api.ScreeningList) string {
 		}
 	}
 	cli.WriteField(&w, "in force", in)
+	writeListContent(&w, l.Active)
 	writeListWarnings(&w, l.Active)
 	if u := l.Undo; u != nil && l.Active != nil {
 		cli.WriteField(&w, "undo", "proposed "+cli.FormatTime(u.ProposedAt)+" by "+u.ProposedBy+
@@ -309,6 +310,7 @@ func describeList(l *api.ScreeningList) string {
 	}
 	if v := l.Waiting; v != nil {
 		cli.WriteField(&w, "waiting", describeVersion(v))
+		writeListContent(&w, v)
 		writeListWarnings(&w, v)
 		cli.WriteField(&w, "imported", cli.FormatTime(v.ImportedAt)+" by "+v.ImportedBy)
 		cli.WriteField(&w, "changes", fmt.Sprintf("%d added, %d changed, %d removed", v.Added, v.Changed, v.Removed))
@@ -349,6 +351,13 @@ func describeList(l *api.ScreeningList) string {
 		}
 	}
 	return w.String()
+}
+
+// writeListContent writes the hash by which the audit log identifies the files of a version, which may be nil.
+func writeListContent(w *strings.Builder, v *api.ListVersion) {
+	if v != nil && v.Content != nil {
+		cli.WriteField(w, "content", *v.Content)
+	}
 }
 
 // writeListWarnings writes the warnings about a version, which may be nil.

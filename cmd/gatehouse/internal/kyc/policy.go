@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -103,10 +104,19 @@ Example:
 						fmt.Fprint(c.Err, describePolicyStatus(kind, p))
 					}
 					return p, err
-				}, func(p *api.Policy) string { return strings.TrimRight(sanitiseLines(p.Document), "\n") + "\n" })
+				}, func(p *api.Policy) string { return formatDocument(c, p.Document) })
 			}
 		},
 	}
+}
+
+// formatDocument returns a document for output. Only a terminal needs protection from control characters; anything
+// else gets the exact bytes, whose hash is in the audit log.
+func formatDocument(c *cli.Call, text string) string {
+	if out, ok := c.Out.W.(*os.File); !ok || !isTerminal(out) {
+		return text
+	}
+	return strings.TrimRight(sanitiseLines(strings.ReplaceAll(text, "\r\n", "\n")), "\n") + "\n"
 }
 
 func activatePolicyCommand(kind string) cli.Command {
