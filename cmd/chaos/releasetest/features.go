@@ -94,10 +94,11 @@ func (t *trial) requireKYCReport(b *bank) {
 // readManual opens the manual on each node, and in the package.
 func (t *trial) readManual() {
 	for _, s := range t.primary {
-		for path, text := range map[string]string{"/manual/": "runbook.html", "/manual/runbook.html": `id="no-majority"`} {
+		for path, text := range map[string]string{"/manual/": "runbook.html", "/manual/runbook.html": `id="no-majority"`,
+			"/manual/audit/verifier.html": "<script"} {
 			require(strings.Contains(t.request(s, "GET", path, nil, nil), text), "%s on %s lacks %s", path, s.Name, text)
 		}
 		t.on(s, "gatehouse manual runbook | grep -i 'no majority'", "test -s /usr/share/doc/gatehouse/docs/runbook.md",
-			"test -s /usr/share/man/man1/gatehouse.1.gz")
+			"test -s /usr/share/doc/gatehouse/manual/index.html", "test -s /usr/share/man/man1/gatehouse.1.gz")
 	}
 }

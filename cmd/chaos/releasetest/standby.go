@@ -105,7 +105,7 @@ func (t *trial) moveOffice(to *installtest.Server) {
 func (t *trial) redirectProfiles() {
 	certificate, err := t.office.Certificate()
 	must(err)
-	for name := range strings.FieldsSeq(t.run("grep -l '\"key\": \"gh_' *.json")) {
+	for name := range strings.FieldsSeq(t.run(`grep -l '"gh_' *.json`)) {
 		t.write(name, encode(map[string]string{"server": t.office.URL(), "ca": string(certificate), "key": t.key(name)}))
 	}
 	t.run("install -D -m 600 " + t.first.profile("admin") + " .config/gatehouse/client.json")
@@ -132,15 +132,24 @@ func (t *trial) growNewSite() {
 	t.on(s, "test ! -e /var/lib/gatehouse-key/key")
 }
 
-// restartOldSite powers the old servers on. Each node must stop for good, and systemd must leave it stopped.
+// restartOldSite powers the old servers on. A majority must stop for good, and systemd must leave them stopped. The
+// last node may miss the fence: without a leader it cannot unseal with its HSM, so it must serve nobody.
 func (t *trial) restartOldSite() {
 	for _, s := range t.primary {
 		must(s.Start(t.ctx))
 	}
-	for _, s := range t.primary {
-		t.await(s, "systemctl show gatehouse --property=ActiveState,ExecMainStatus", func(out string) bool {
-			return strings.Contains(out, "ActiveState=failed") && strings.Contains(out, "ExecMainStatus=15")
-		})
+	isFenced := func(s *installtest.Server) bool {
+		out := t.on(s, "systemctl show gatehouse --property=ActiveState,ExecMainStatus")
+		return strings.Contains(out, "ActiveState=failed") && strings.Contains(out, "ExecMainStatus=15")
+	}
+	running := slices.Clone(t.primary)
+	for end := time.Now().Add(waitLimit); len(running) > 1; time.Sleep(time.Second) {
+		running = slices.DeleteFunc(running, isFenced)
+		require(time.Now().Before(end), "%d nodes of the old site still run", len(running))
+	}
+	for _, s := range running {
+		const exitUnavailable = "5"
+		t.on(s, "code=0; gatehouse tenant list --server "+s.URL()+" || code=$?; test $code = "+exitUnavailable)
 	}
 	t.comparePictures()
 }

@@ -90,6 +90,11 @@ func child(process string) string {
 // Run runs a program in the system as root, and returns its output. On failure the error wraps an
 // *exec.ExitError and includes the program's messages.
 func (s *System) Run(ctx context.Context, args ...string) (string, error) {
+	select {
+	case <-s.Ended(): // another process may have its PID by now
+		return "", fmt.Errorf("%w: the system of %s is off", ErrCommand, s.machine.Name)
+	default:
+	}
 	nsenter, err := find("nsenter")
 	if err != nil {
 		return "", err
