@@ -105,7 +105,8 @@ func (n *Node) openKeys() error {
 		n.Log.Warn("the node is sealed, because none of its slots is a key file")
 	case errors.Is(err, fs.ErrNotExist):
 		n.Log.Warn("the node stays sealed", "error", err,
-			"next", "run 'gatehouse unseal'; if the key file has moved, start the node with --seal-file and the new path")
+			"next", "run 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE; "+
+				"if the key file has moved, start the node with --seal-file and the new path")
 	case err != nil:
 		n.Log.Warn("the node stays sealed", "error", err)
 	}

@@ -11,7 +11,8 @@ info:
     **Transport.** TLS 1.3 only, HTTP/1.1 or HTTP/2.
 
     **Authentication.** Every route except `/livez`, `/readyz` and `/v1/setup`
-    requires a credential: an API key (`Authorization: Bearer gh_…`) or a registered
+    requires a credential: an API key (`Authorization: Bearer gh_…`), an OAuth2 access token
+    of the tenant's identity provider (`Authorization: Bearer` and the JWT), or a registered
     client certificate. The credential determines the tenant; requests never name one.
     Another tenant's data is treated as if it did not exist (404).
 
@@ -22,7 +23,7 @@ info:
     **Versions.** This is version 3: send `Gatehouse-Version: 3` with every request. Version 2
     differs only in showing a cancelled session as `expired`. A
     client that sends no version gets the answers of version 1, without the members
-    added since, and its sessions ask for no retakes.
+    added since, and its sessions ask for no retakes. Paths begin with `/v1` in every version.
 
     **Retakes.** A picture that cannot be judged decides nothing. The selfie is checked
     when it arrives, and everything after the session was submitted. If a picture must be

@@ -6,7 +6,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/api"
@@ -71,4 +74,35 @@ func (c *Client) explainTransportError(ctx context.Context, err error) error {
 		return fmt.Errorf("%w: %s: %w; check that the address belongs to a gatehouse node, which requires TLS 1.3", ErrUnreachable, c.Host(), err)
 	}
 	return fmt.Errorf("%w: %s: %w; check the address, and that the node is running", ErrUnreachable, c.Host(), err)
+}
+
+// failoverError is the error of the last server that was tried, with a text that covers all of them.
+type failoverError struct {
+	last error
+	text string
+}
+
+func (e *failoverError) Error() string { return e.text }
+func (e *failoverError) Unwrap() error { return e.last }
+
+// explainFailover rewords the error of a server that gave no answer, if others were tried too. A node's answer says
+// more than a refused connection, so it comes first. The error keeps its type, on which callers base their retries.
+func explainFailover(last error, failed map[string]error) error {
+	if len(failed) < 2 || !errors.Is(last, ErrUnreachable) {
+		return last
+	}
+	var answer string
+	var silent []string
+	for _, host := range slices.Sorted(maps.Keys(failed)) {
+		if p := (*Problem)(nil); errors.As(failed[host], &p) {
+			answer = host + " answered: " + p.Error()
+		} else {
+			silent = append(silent, host)
+		}
+	}
+	hosts := strings.Join(silent, ", ")
+	if answer == "" {
+		return &failoverError{last, fmt.Sprintf("no answer from %s: %v", hosts, last)}
+	}
+	return &failoverError{last, fmt.Sprintf("%s; %s cannot be reached", answer, hosts)}
 }

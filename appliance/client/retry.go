@@ -24,12 +24,14 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 	backoff := firstPause
 	others := len(c.servers) - 1 // servers left to try without a pause
 	var untrusted error          // returned unless another server responds
+	failed := map[string]error{} // the last error of each host
 	for try := 1; ; try++ {
-		_, at := c.server()
+		server, at := c.server()
 		resp, err := c.sendOnce(ctx, r)
 		if err == nil || c.noRetry {
 			return resp, err
 		}
+		failed[server.Host] = err
 		if errors.Is(err, ErrUntrusted) {
 			untrusted = err
 		}
@@ -41,7 +43,7 @@ func (c *Client) send(ctx context.Context, r request) (*http.Response, error) {
 		others = len(c.servers) - 1
 		pause, again := r.retryDelay(err, backoff)
 		if deadline, ok := ctx.Deadline(); !again || try == maxTries || ok && time.Until(deadline) < pause {
-			return nil, cmp.Or(untrusted, err)
+			return nil, explainFailover(cmp.Or(untrusted, err), failed)
 		}
 		if err := sleep(ctx, pause); err != nil {
 			return nil, err

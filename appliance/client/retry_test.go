@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -179,6 +180,27 @@ func TestTheNextServerIsAsked(t *testing.T) {
 		}
 		if err := c.do(node); err != nil || len(first.received()) != 1 {
 			t.Errorf("%s: the first server is asked again: %v", c.name, err)
+		}
+	}
+}
+
+func TestTheErrorCoversAllServers(t *testing.T) {
+	alive := start(t, says(503, "application/problem+json", `{"type":"urn:gatehouse:problem:unavailable","detail":"there is no majority"}`))
+	first, second := testport.Reserve(t), testport.Reserve(t)
+	down := "https://" + first + ",https://" + second
+	for servers, want := range map[string]string{alive.URL + "," + down: "answered: there is no majority", down: "no answer from"} {
+		node, err := client.New(client.Config{Server: servers, CA: alive.ca(), Key: key})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = node.Status(t.Context())
+		if !errors.Is(err, client.ErrUnreachable) {
+			t.Fatalf("%s: %v", servers, err)
+		}
+		for _, part := range []string{want, first, second} {
+			if !strings.Contains(err.Error(), part) {
+				t.Errorf("%q lacks %q", err, part)
+			}
 		}
 	}
 }

@@ -32,14 +32,15 @@ func TestAdviceIsForTheCommandLine(t *testing.T) {
 }
 
 func TestAdviceIsGivenOnce(t *testing.T) {
+	const see = ". See 'gatehouse manual docs/runbook.md#a-node-is-sealed'."
 	for _, c := range []struct {
 		kind         apiproblem.Kind
 		detail, more string
 	}{
 		{apiproblem.BadValue, "the passphrase is too short", ""},
 		{apiproblem.WrongSecret, "there is no slot of this kind: unseal the node in another way", ""},
-		{apiproblem.Sealed, "server-2 is sealed: run 'gatehouse unseal' there", ""},
-		{apiproblem.Sealed, "the node is sealed", "; unseal it with 'gatehouse unseal'"},
+		{apiproblem.Sealed, "server-2 is sealed: run 'gatehouse unseal' there", see},
+		{apiproblem.Sealed, "the node is sealed", "; run 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE" + see},
 	} {
 		if got, _ := refusedWith(t, apiproblem.New(c.kind, "%s", c.detail)); got != "gatehouse: "+c.detail+c.more+"\n" {
 			t.Errorf("%s", got)

@@ -15,4 +15,10 @@ mkdir -p "$share/bash-completion/completions" "$share/zsh/site-functions" "$shar
 "$program" man "$share/man/man1" >/dev/null
 gzip -9nf "$share"/man/man1/gatehouse*.1
 
-"$program" manual --out "$share/doc/gatehouse" >/dev/null
+# 'manual --out' would refuse to replace the pages that an earlier release has installed.
+pages=$(mktemp -d)
+trap 'rm -rf "$pages"' EXIT
+"$program" manual --out "$pages" >/dev/null
+rm "$pages/manual/written.sha256"
+mkdir -p "$share/doc/gatehouse"
+cp -R "$pages"/* "$share/doc/gatehouse"

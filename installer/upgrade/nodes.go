@@ -54,7 +54,7 @@ func (m *Member) unavailableReason() string {
 	case !m.Up:
 		return "does not answer: start it first"
 	case m.Sealed:
-		return "is sealed: run 'gatehouse unseal' there first"
+		return "is sealed: run 'gatehouse unseal' there first, with --file, --hsm, --passphrase-file FILE or --share-file FILE"
 	case m.Behind > maxLag || m.Missing > 0:
 		return "is still catching up: try again shortly"
 	}

@@ -330,7 +330,8 @@ func (s *Server) checkHealth(ctx context.Context, to string, before *Member) err
 	case !m.Up || m.Release != to:
 		return errors.New("the node has not started yet")
 	case m.Sealed:
-		return fmt.Errorf("%w: run 'gatehouse unseal' for it, and then this command again", ErrSealed)
+		return fmt.Errorf("%w: run 'gatehouse unseal' for it, with --file, --hsm, --passphrase-file FILE or --share-file FILE, "+
+"and then this command again", ErrSealed)
 	case m.unavailableReason() != "":
 		return errors.New("the node is catching up")
 	}

@@ -136,7 +136,7 @@ var kinds = map[Kind]struct {
 	TenantSuspended: {403, "The organisation is suspended", "ask who runs the cluster to resume it; erasure, legal holds and the audit log still work"},
 	TenantInUse:     {409, "The tenant is still needed", "'gatehouse tenant list' shows its status"},
 	TenantLocked:    {503, "The organisation's data is locked", "ask who runs the cluster to restore the key; 'gatehouse tenant keys' shows the cause"},
-	Sealed:          {503, "The node is sealed", "unseal it with 'gatehouse unseal'"},
+	Sealed:          {503, "The node is sealed", "run 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE"},
 	NotSealed:       {409, "The node is not sealed", "to unseal another node, name it with --server"},
 	DiskFull:        {507, "The disk is full", "free some space or enlarge the disk; stored data can still be read"},
 	Unavailable:     {503, "The cluster cannot answer now", "repeat the request with the same idempotency key"},

@@ -54,7 +54,7 @@ func (d Definition) Encode() *command.Connector {
 
 // DescribeValues says what a list of connectors may hold, for the manual.
 func DescribeValues() string {
-	return fmt.Sprintf("at most %d, each with `name`, `url`, `timeout_seconds` (1 to %d, default %d) and `send`: some of `%s`",
+	return fmt.Sprintf("at most %d, each with `name`, `url`, `timeout_seconds` (1 to %d, or 0 for the default of %d) and `send`: some of `%s`",
 		state.MaxConnectors, maxTimeout, defaultTimeout, strings.Join(Fields(), "`, `"))
 }
 

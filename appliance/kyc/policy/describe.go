@@ -66,6 +66,7 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		return strconv.FormatFloat(v, 'f', -1, 64)
 	}
 	between := func(least, most float64) string { return decimal(least) + " to " + decimal(most) }
+	const orZero = ", or 0 for the default"
 	least, line := leastFMR(&models.Match), fmt.Sprintf("one line of at most %d characters", maxText)
 	return map[string]string{
 		"thresholds/match_fmr":        between(least, maxMatch) + ", among people of one group and sex",
@@ -77,18 +78,18 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"require_chip":                  "written like `documents`",
 		"layouts":                       fmt.Sprintf("at most %d", maxLayouts),
 		"minimum_age":                   between(0, maxMinimumAge) + "; an unknown year of birth counts as too young",
-		"reauthentication/max_attempts": between(1, maxReauthentications),
+		"reauthentication/max_attempts": between(1, maxReauthentications) + orZero,
 
 		"review/minutes": fmt.Sprintf("%d numbers from 1 to %d, in ascending order", ruleset.Priorities, maxMinutes),
-		"review/reasons": fmt.Sprintf("by reason: `priority` (1 to %d) and `second_person`", ruleset.Priorities),
+		"review/reasons": fmt.Sprintf("by reason: `priority` (1 to %d%s) and `second_person`", ruleset.Priorities, orZero),
 
 		"screening/alert_rate":             between(match.MinRate, maxAlerts) + "; the default is about 0.03 on synthetic lists of 50,000 persons",
 		"screening/pep_alert_rate":         between(match.MinRate, maxAlerts) + "; the default is about 0.007 on such lists",
-		"screening/unavailable_after_days": between(minListDays, maxListDays),
+		"screening/unavailable_after_days": between(minListDays, maxListDays) + orZero,
 		"screening/required":               "names of lists",
 		"screening/without":                "names of imported lists",
 
-		"four_eyes/cooling_off_hours": between(state.MinCoolingOffHours, state.MaxCoolingOffHours),
+		"four_eyes/cooling_off_hours": between(state.MinCoolingOffHours, state.MaxCoolingOffHours) + orZero,
 
 		"branding/name":   fmt.Sprintf("1 to %d characters", maxName),
 		"branding/colour": fmt.Sprintf("`#rrggbb`, with a contrast to white of at least %g", minContrast),

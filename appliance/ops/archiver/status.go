@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"gatehouse/store/audit"
@@ -52,6 +53,9 @@ func (a *Archiver) Status() (both Statuses) {
 func (both Statuses) LagProblem() string {
 	for _, s := range both {
 		if s.Lag > maxLag || s.PicturesLag > MaxPictureLag {
+			if s.Problem != "" && strings.Contains(s.Problem, s.Target) {
+				return s.Problem
+			}
 			behind := fmt.Sprintf("its log is %v behind, its pictures %v", s.Lag.Round(time.Second), s.PicturesLag.Round(time.Second))
 			return s.Target + ": " + cmp.Or(s.Problem, behind)
 		}

@@ -99,7 +99,7 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	case len(s.files) == 0:
 		http.Error(w, "This program was built without its manual. Build it with 'make'.", http.StatusNotFound)
 	case load == nil:
-		http.Error(w, "The manual has no such page. Its index is at "+manual.Path+".", http.StatusNotFound)
+		s.serveMissing(w, r)
 	default:
 		f, err := load()
 		if err != nil {
@@ -122,6 +122,37 @@ func setDeadlines(w http.ResponseWriter, r *http.Request) error {
 		}
 	}
 	return control.SetWriteDeadline(now.Add(writeTimeout))
+}
+
+const missingPage = `<!doctype html>
+<html lang="en"><meta name="viewport" content="width=device-width, initial-scale=1"><title>No such page</title>
+<link rel="stylesheet" href="` + manual.Path + `manual.css">
+<div class="sheet"><main><h1>The manual has no such page</h1>
+<p>Go to the <a href="` + manual.Path + `">index</a>, or <a href="` + manual.Path + `search.html">search</a> the manual.</p></main></div>
+`
+
+// serveMissing redirects the other names of a page: its path as messages print it, and its name without the extension.
+// A folder without an index of its own leads to the manual's.
+func (s *Server) serveMissing(w http.ResponseWriter, r *http.Request) {
+	asked := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, manual.Path), "/")
+	name := strings.TrimPrefix(asked, "docs/")
+	candidates := []string{name, manual.SiteFile(asked), name + ".html", name + "/index.html"}
+	for file := range s.files {
+		if asked == "docs" || strings.HasPrefix(file, name+"/") {
+			candidates = append(candidates, "index.html")
+			break
+		}
+	}
+	for _, to := range candidates {
+		if s.files[to] != nil {
+			http.Redirect(w, r, manual.Path+to, http.StatusFound)
+			return
+		}
+	}
+	setSecurityHeaders(w.Header(), "")
+	w.Header().Set("Content-Type", contentType(".html"))
+	w.WriteHeader(http.StatusNotFound)
+	_, _ = io.WriteString(w, missingPage)
 }
 
 // send writes the response. A write fails only if the client has gone, so errors are dropped.

@@ -55,7 +55,7 @@ func TestPaths(t *testing.T) {
 	do := serve(t, sample())
 	for request, want := range map[string]int{
 		"GET /manual/": 200, "HEAD /manual/index.html": 200, "GET /manual": 301, "POST /manual/": 405,
-		"GET /manual/audit/": 404, "GET /manual/../contents.json": 404, "GET /manual/%2e%2e/v1/status": 404,
+		"GET /manual/gone/": 404, "GET /manual/../contents.json": 404, "GET /manual/%2e%2e/v1/status": 404,
 		"GET /manuals": http.StatusTeapot, "GET /v1/manual/": http.StatusTeapot, "GET /": http.StatusTeapot,
 	} {
 		method, path, _ := strings.Cut(request, " ")
@@ -65,6 +65,19 @@ func TestPaths(t *testing.T) {
 	}
 	if resp, body := serve(t, nil)("GET", "/manual/"); resp.StatusCode != 404 || !strings.Contains(body, "built without") {
 		t.Errorf("without a manual: %d %s", resp.StatusCode, body)
+	}
+}
+
+func TestOtherNamesOfAPage(t *testing.T) {
+	do := serve(t, sample())
+	for path, want := range map[string]string{"audit/verifier": "audit/verifier.html", "docs/audit/verifier.md": "audit/verifier.html",
+		"docs/example.txt": "example.txt", "docs/README.md": "index.html", "audit/": "index.html", "audit": "index.html"} {
+		if resp, _ := do("GET", "/manual/"+path); resp.StatusCode != 302 || resp.Header.Get("Location") != "/manual/"+want {
+			t.Errorf("%s: %d, %v", path, resp.StatusCode, resp.Header)
+		}
+	}
+	if resp, body := do("GET", "/manual/gone"); resp.StatusCode != 404 || !strings.Contains(body, `<a href="/manual/">`) {
+		t.Errorf("%d %s", resp.StatusCode, body)
 	}
 }
 

@@ -38,7 +38,11 @@ the tenant: another tenant's data is treated as if it did not exist.`)
 		}
 		p.row(code(string(r)), wording.Role(r), wording.RolePurpose(r))
 	}
-	p.text(`## Four eyes
+	p.text(`API versions 2 and 3 also withhold suspicions from an operator. That is
+[no security boundary](../integrate/sessions.md#what-an-operator-is-not-told):
+a request without ‹Gatehouse-Version› gets the score and all signals.
+
+## Four eyes
 
 These operations take effect only after a second, independent person has approved them.
 [Four-eyes approval](../compliance/four-eyes.md) says who counts as one. The promotion of a
@@ -57,7 +61,7 @@ These operations take effect only after a second, independent person has approve
 	p.text(`## API operations
 
 The command line uses these operations too. A tick admits a role to the operation; some operations then limit what it sees or
-does. For example, an operator is not shown [signals that suggest fraud](signals.md).`)
+does. For example, an operator is not shown [signals that suggest fraud](signals.md) in API versions 2 and 3.`)
 	for _, tag := range tags {
 		p.text("### " + strings.ToUpper(tag[:1]) + tag[1:])
 		startMatrix(p, "operation")

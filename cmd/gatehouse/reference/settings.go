@@ -45,11 +45,11 @@ a setting that the earlier release did not have is refused until the upgrade is 
 The configuration file, ‹/etc/gatehouse/gatehouse.yaml›, is one YAML mapping. Each key is also a flag of ‹gatehouse run›, which overrides
 the file. Unknown and repeated keys, relative paths, and keys without a value are refused. Keys are added, never renamed or removed.
 ‹gatehouse config example› prints a file with all of them, and ‹gatehouse config check› checks yours.`)
-	p.table("key", "type", "default", "range", "meaning")
 	for _, s := range host.DescribeSettings() {
 		if s.Section != section {
 			section = s.Section
-			p.row("", "", "", "", "**"+plain(section)+"**")
+			p.text("### " + plain(section))
+			p.table("key", "type", "default", "range", "meaning")
 		}
 		p.row(code(s.Name), s.Type, plain(s.Default), s.Range, plain(s.Meaning))
 	}

@@ -24,12 +24,12 @@ var layout string
 
 // document is what the page shows.
 type document struct {
-	Title, Version string
-	Intro          template.HTML
-	Tags           []tag
-	Schemas        []schema
-	Problems       []kind
-	Failure        string // an example
+	Title    string
+	Intro    template.HTML
+	Tags     []tag
+	Schemas  []schema
+	Problems []kind
+	Failure  string // an example
 }
 
 type tag struct {
@@ -93,7 +93,7 @@ func render(description []byte) ([]byte, error) {
 	if err := api.Validate(context.Background()); err != nil {
 		return nil, err
 	}
-	d := document{Title: api.Info.Title, Version: api.Info.Version, Intro: prose(api.Info.Description), Problems: problems()}
+	d := document{Title: api.Info.Title, Intro: prose(api.Info.Description), Problems: problems()}
 	if d.Tags, err = tags(api); err != nil {
 		return nil, err
 	}

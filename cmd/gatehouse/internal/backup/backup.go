@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/archiver"
@@ -295,7 +296,7 @@ func backupAdvice(b *api.Backup) string {
 		return "There is no backup: run 'gatehouse backup enable'."
 	case b.Index == nil: // the caller is not in the operator tenant
 	case b.Error != nil:
-		return "The backup does not work: see the error."
+		return manual.Cite("The backup does not work. It continues by itself once the cause of the error is gone", "docs/operations/backup.md#when-it-stops")
 	case cli.ValueOr(b.LagSeconds, 0) > 60:
 		return "The backup is late: check that the folders are mounted, writable and not full."
 	case cli.ValueOr(b.PicturesLagSeconds, 0) > archiver.MaxPictureLag.Seconds():

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/base/manual"
 	"gatehouse/appliance/client"
 )
 
@@ -23,7 +24,11 @@ func ErrorText(err error) string {
 	if shown.Next = commandLineAdvice(p); repeatsAdvice(p.Detail, shown.Next) {
 		shown.Next = ""
 	}
-	return strings.Replace(err.Error(), p.Error(), shown.Error(), 1)
+	text := strings.Replace(err.Error(), p.Error(), shown.Error(), 1)
+	if p.Type == "urn:gatehouse:problem:sealed" {
+		return manual.Cite(text, "docs/runbook.md#a-node-is-sealed")
+	}
+	return text
 }
 
 // commandLineAdvice rewords the node's advice for the command line. It returns "" if the advice only refers

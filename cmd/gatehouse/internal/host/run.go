@@ -423,7 +423,7 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about a self-signed certificate)\n", s.DemoLink)
 	}
 	if s.Sealed {
-		fmt.Fprint(c.Out, "  sealed       waiting for 'gatehouse unseal'\n")
+		fmt.Fprint(c.Out, "  sealed       waiting for 'gatehouse unseal' with --file, --hsm, --passphrase-file FILE or --share-file FILE\n")
 	}
 	if s.SetupCode != "" {
 		fmt.Fprintf(c.Out, "\nThis node is not set up yet. Use this one-time code:\n\n  gatehouse setup --server %s --ca %s --code %s\n\n",

@@ -62,7 +62,7 @@ func settingRanges() map[string]string {
 		"applicant-days":      fmt.Sprintf("1 to %d", maxApplicantDays),
 		"applicant-documents": "at least 2",
 		"queue":               "at least 0",
-		"stall":               "at least 1s",
-		"workers":             fmt.Sprintf("1 to %d", appliance.MaxWorkers),
+		"stall":               "at least 1s, or 0s for the default",
+		"workers":             fmt.Sprintf("1 to %d, or 0 for the default", appliance.MaxWorkers),
 	}
 }

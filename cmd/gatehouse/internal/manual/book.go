@@ -11,13 +11,12 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/manual"
-	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
-// book holds the Markdown pages of the manual.
+// book holds the Markdown pages of the manual, and the files that they link to.
 type book struct {
 	pages []manual.Page
-	texts map[string]string // keyed by path
+	texts map[string]string // keyed by path; empty for what only a browser can show
 }
 
 func openBook(built fs.FS) (*book, error) {
@@ -29,14 +28,22 @@ func openBook(built fs.FS) (*book, error) {
 	if err := json.Unmarshal(contents, &b.pages); err != nil {
 		return nil, err
 	}
-	for _, p := range b.pages {
-		text, err := fs.ReadFile(built, p.Path)
-		if err != nil {
-			return nil, err
+	return b, fs.WalkDir(built, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil || name == manual.ContentsFile:
+			return err
+		case name == manual.SiteDir:
+			return fs.SkipDir
+		case d.IsDir():
+			return nil
 		}
-		b.texts[p.Path] = string(text)
-	}
-	return b, nil
+		var text []byte
+		if slices.Contains([]string{".md", ".txt", ""}, path.Ext(name)) {
+			text, err = fs.ReadFile(built, name)
+		}
+		b.texts[name] = string(text)
+		return err
+	})
 }
 
 // listing is a list of pages or sections.
@@ -66,10 +73,17 @@ func (l *listing) describe() string {
 	return w.String() + "\n'gatehouse manual PATH' prints one of them.\n"
 }
 
-func (b *book) list() *listing {
+// list returns the pages in a folder, or all of them if folder is empty. A page of the same name hides the folder.
+func (b *book) list(folder string) *listing {
 	l := &listing{}
+	if len(b.matches(folder)) > 0 {
+		return l
+	}
+	inside := "/" + strings.ToLower(strings.TrimSuffix(folder, "/")) + "/"
 	for _, p := range b.pages {
-		l.Entries = append(l.Entries, entry{p.Path, p.Title, cmp.Or(p.Group, "Other pages")})
+		if folder == "" || strings.Contains("/"+p.Path, inside) {
+			l.Entries = append(l.Entries, entry{p.Path, p.Title, cmp.Or(p.Group, "Other pages")})
+		}
 	}
 	return l
 }
@@ -95,57 +109,6 @@ func (b *book) search(words []string) *listing {
 		}
 	}
 	return &listing{append(inTitle, inText...)}
-}
-
-// excerpt is a page or a section.
-type excerpt struct {
-	Path string `json:"path"`
-	Text string `json:"text"`
-}
-
-// read returns the page or section that ref names.
-func (b *book) read(ref string) (*excerpt, error) {
-	name, anchor, _ := strings.Cut(ref, "#")
-	p, err := b.find(name)
-	if err != nil {
-		return nil, err
-	}
-	text := b.texts[p.Path]
-	if anchor == "" {
-		return &excerpt{p.Path, spellOutLinks(text, p.Path)}, nil
-	}
-	for _, s := range p.Sections {
-		if slices.Contains(s.Anchors, anchor) {
-			return &excerpt{p.Path + "#" + anchor, spellOutLinks(text[s.Start:s.End], p.Path)}, nil
-		}
-	}
-	return nil, fmt.Errorf("%w: %s has no section %.80q; 'gatehouse manual %s' prints the whole page", cli.ErrUsage, p.Path, anchor, p.Path)
-}
-
-// find returns the page with the given path or URL, or the only one whose path ends in name.
-func (b *book) find(name string) (*manual.Page, error) {
-	stem := strings.TrimSuffix(strings.TrimSuffix(name, ".md"), ".html")
-	var ending []*manual.Page
-	for i := range b.pages {
-		p := &b.pages[i]
-		switch {
-		case p.Path == stem+".md", p.Path == "docs/"+stem+".md", strings.HasSuffix(name, manual.URL(p.Path)):
-			return p, nil
-		case strings.HasSuffix(p.Path, "/"+stem+".md"):
-			ending = append(ending, p)
-		}
-	}
-	switch {
-	case len(ending) == 1:
-		return ending[0], nil
-	case len(ending) > 1:
-		var paths []string
-		for _, p := range ending {
-			paths = append(paths, p.Path)
-		}
-		return nil, fmt.Errorf("%w: %q names several pages; choose %s", cli.ErrUsage, name, strings.Join(paths, " or "))
-	}
-	return nil, fmt.Errorf("%w: the manual has no Markdown page %.80q; without an argument, the command lists the pages", cli.ErrUsage, name)
 }
 
 // markup matches code, which must stay as it is, and what a terminal cannot follow: links, anchors and comments.

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -22,11 +20,13 @@ func Command() cli.Command {
 		Manual: `
 Prints a page of the manual, or one of its sections. Without an argument it lists the
 pages. PAGE is a path as messages and alerts give it, such as docs/runbook.md, or its end,
-such as runbook or operations/backup. Links are printed as such paths. The manual is part
-of the program, so the command needs neither a node nor a network.
+such as runbook or operations/backup. A folder lists its pages, and SECTION may be a part of
+a heading. Links are printed as such paths, and tables as one paragraph for each row. The
+manual is part of the program, so the command needs neither a node nor a network.
 
 Every node also serves the manual at /manual/, without a credential. --out writes the same
-site into DIR/manual, and the Markdown into DIR/docs. It replaces existing files.
+site into DIR/manual, and the Markdown into DIR/docs. It replaces the files of an earlier
+run. If any other file is in the way, or one was edited, it writes nothing.
 
 Examples:
   gatehouse manual runbook#no-majority
@@ -36,7 +36,14 @@ Examples:
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 			out := fs.String("out", "", "write the manual, as HTML and as Markdown, into `DIR`")
 			search := fs.Bool("search", false, "list the sections that contain all the words given as arguments")
-			return func(_ context.Context, c *cli.Call, args []string) error { return run(c, args, *out, *search) }
+			return func(_ context.Context, c *cli.Call, args []string) error {
+				isSet := false
+				fs.Visit(func(f *flag.Flag) { isSet = isSet || f.Name == "out" })
+				if isSet && *out == "" {
+					return fmt.Errorf("%w: --out needs the name of a folder", cli.ErrUsage)
+				}
+				return run(c, args, *out, *search)
+			}
 		},
 	}
 }
@@ -49,7 +56,8 @@ func run(c *cli.Call, args []string, out string, search bool) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the manual in this program: %w", err)
 	}
-	switch words := strings.Fields(strings.ToLower(strings.Join(args, " "))); {
+	ref := strings.Join(args, " ")
+	switch words := strings.Fields(strings.ToLower(strings.ReplaceAll(ref, `"`, " "))); {
 	case out != "" && (search || len(args) > 0):
 		return fmt.Errorf("%w: --out writes the whole manual, and takes neither a page nor --search", cli.ErrUsage)
 	case out != "":
@@ -67,17 +75,21 @@ func run(c *cli.Call, args []string, out string, search bool) error {
 			}
 			return l.describe()
 		})
-	case len(args) == 0:
-		cli.Show(c, b.list(), (*listing).describe)
 	default:
-		if err := cli.CheckArgs(args, "PAGE"); err != nil {
-			return err
+		if l := b.list(ref); len(l.Entries) > 0 {
+			cli.Show(c, l, (*listing).describe)
+			return nil
 		}
-		e, err := b.read(args[0])
+		e, err := b.read(ref)
 		if err != nil {
 			return err
 		}
-		cli.Show(c, e, func(e *excerpt) string { return e.Text })
+		cli.Show(c, e, func(e *excerpt) string {
+			if filepath.Ext(strings.Split(e.Path, "#")[0]) != ".md" {
+				return e.Text
+			}
+			return layOut(e.Text, terminalWidth(c.Out.W))
+		})
 	}
 	return nil
 }
@@ -85,22 +97,4 @@ func run(c *cli.Call, args []string, out string, search bool) error {
 // written is the result of --out.
 type written struct {
 	Index string `json:"index"`
-}
-
-// writeAll copies the site and its sources into dir. Unlike os.CopyFS, it replaces the files of an earlier run.
-func writeAll(built fs.FS, dir string) error {
-	return fs.WalkDir(built, ".", func(name string, d fs.DirEntry, err error) error {
-		to := filepath.Join(dir, name)
-		switch {
-		case err != nil || name == manual.ContentsFile:
-			return err
-		case d.IsDir():
-			return os.MkdirAll(to, 0o755)
-		}
-		content, err := fs.ReadFile(built, name)
-		if err != nil {
-			return err
-		}
-		return os.WriteFile(to, content, 0o644)
-	})
 }

@@ -43,14 +43,23 @@ func call(t *testing.T, built fs.FS, args ...string) (string, error) {
 func TestCommand(t *testing.T) {
 	built := buildManual(t)
 	for args, want := range map[string]string{
-		"":                            `docs/runbook\.md +\w`,
-		"runbook#no-majority":         `^## No majority\n[^#]*(\w#[^#]*)*$`,
-		"docs/runbook.md#no-majority": `^## No majority\n`,
-		"runbook#one-node-is-away":    `^## One node is down\n`,
-		"backup":                      `^# Backup`,
-		"--json operations/backup.md": `"path": "docs/operations/backup.md"`,
-		"--search MAJORITY no":        `^  docs/runbook\.md#no-majority +No majority\n`,
-		"--search zzzz":               `^No section`,
+		"":                                      `docs/runbook\.md +\w`,
+		"runbook#no-majority":                   `^## No majority\n[^#]*(\w#[^#]*)*$`,
+		"docs/runbook.md#no-majority":           `^## No majority\n`,
+		"runbook#one-node-is-away":              `^## One node is down\n`,
+		"backup":                                `^# Backup`,
+		"--json operations/backup.md":           `"path": "docs/operations/backup.md"`,
+		"--search MAJORITY no":                  `^  docs/runbook\.md#no-majority +No majority\n`,
+		"Runbook":                               `^# Runbook`,
+		"runbook#sealed":                        `^## A node is sealed\n`,
+		"runbook#No majority":                   `^## No majority\n(?s:.*)\n- check: nodes are stopped\n  action: Start them`,
+		"operations":                            `^Install and operate:\n  docs/operations/`,
+		"screening":                             `^# `,
+		"docs/integrate/examples/verify.py.txt": `\nimport `,
+		"figures.txt":                           `\w`,
+		`--search "disk full"`:                  `#a-disk-is-full`,
+		"--search forgot password":              `docs/operations/users\.md`,
+		"--search zzzz":                         `^No section`,
 
 		"https://idv-1:8443/manual/runbook.html#no-majority": `^## No majority\n`,
 	} {
@@ -58,9 +67,13 @@ func TestCommand(t *testing.T) {
 			t.Errorf("%q: %v\n%.600s", args, err, out)
 		}
 	}
-	for _, args := range []string{"gone", "runbook#gone", "../go.mod", "runbook backup", "--search", "--out dir runbook"} {
-		if out, err := call(t, built, strings.Fields(args)...); !errors.Is(err, cli.ErrUsage) || out != "" {
-			t.Errorf("%q: %v, %q", args, err, out)
+	for args, hint := range map[string]string{
+		"gone": "--search", "runbook#gone": "--search", "../go.mod": "--search", "disk full": "--search", "--search": "word",
+		"--out dir runbook": "neither", "--out=": "folder", "runbok": "docs/runbook.md", "runbook#no-majorty": "#no-majority",
+		"runbook#disk": "#a-disk-is-full", "guide": "docs/audit/guide.md", "api.html": "/manual/api.html",
+	} {
+		if out, err := call(t, built, strings.Fields(args)...); !errors.Is(err, cli.ErrUsage) || out != "" || !strings.Contains(err.Error(), hint) {
+			t.Errorf("%q: %v, %.200q", args, err, out)
 		}
 	}
 	if _, err := call(t, nil); err == nil || !strings.Contains(err.Error(), "built without") {
@@ -89,5 +102,37 @@ func TestSpellOutLinks(t *testing.T) {
 	got := spellOutLinks("<a id=\"x\"></a>\n\n[The `a[0]`\nrow](../runbook.md#a), [here](#b), `[code](c)`\n```\n[d](e)\n```\n\n", "docs/operations/backup.md")
 	if want := "The `a[0]`\nrow (docs/runbook.md#a), here (docs/operations/backup.md#b), `[code](c)`\n```\n[d](e)\n```\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOnlyItsOwnFilesAreReplaced(t *testing.T) {
+	release := func(text string) fs.FS {
+		return fstest.MapFS{"LICENSE": {Data: []byte(text)}, "README.md": {Data: []byte(text)}, "manual/index.html": {Data: []byte(text)}}
+	}
+	upgraded := t.TempDir()
+	if err := errors.Join(writeAll(release("old"), upgraded), writeAll(release("new"), upgraded)); err != nil {
+		t.Fatal(err)
+	}
+	for dir, licence := range map[string]string{t.TempDir(): "", upgraded: "new"} {
+		if err := os.WriteFile(filepath.Join(dir, "README.md"), []byte("mine"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		err := writeAll(release("newer"), dir)
+		mine, _ := os.ReadFile(filepath.Join(dir, "README.md"))
+		other, _ := os.ReadFile(filepath.Join(dir, "LICENSE"))
+		if err == nil || string(mine) != "mine" || string(other) != licence {
+			t.Errorf("%v, %q, %q", err, mine, other)
+		}
+	}
+}
+
+func TestLayOut(t *testing.T) {
+	const code = "  ```\n  | a line of code that is too long |\n  ```\n"
+	got := layOut("## A heading that is too long\n\nRun\nthe `long command` now.\n\n1. An item that is\n   too long\n2. Next\n"+code+
+		"\n| key | a | b | text |\n|---|---|---|---|\n| x\\|y | ✓ | ✓ | |\n| z | | | some words that wrap |\n", 20)
+	want := "## A heading that is too long\n\nRun the\n`long command` now.\n\n1. An item that is\n   too long\n2. Next\n" + code +
+		"\n- key: x|y\n  ✓ a, b\n\n- key: z\n  text: some words\n    that wrap\n"
+	if got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 }

@@ -42,8 +42,11 @@ func TestInBrowser(t *testing.T) {
 	}
 	b.Go(server.URL + "/manual/search.html?q=%3Cimg+src%3Dx%3E+(%5B")
 	b.Until(`document.getElementById("count").textContent.startsWith("No section")`)
+	b.Go(server.URL + "/manual/search.html?q=%22disk+full%22")
+	b.See("#results li")
 
-	for name, page := range map[string]string{"index": "index", "page": "operations/backup", "search": "search"} {
+	for name, page := range map[string]string{"index": "index", "page": "operations/backup", "search": "search",
+		"settings": "reference/settings", "diagram": "evaluate/architecture"} {
 		b.Go(server.URL + "/manual/" + page + ".html?q=disk+full")
 		audit(t, b, name)
 	}

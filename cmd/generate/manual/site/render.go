@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/yuin/goldmark/ast"
+	tableast "github.com/yuin/goldmark/extension/ast"
 
 	"gatehouse/appliance/base/manual"
 )
@@ -30,7 +31,8 @@ const (
 
 var (
 	consoleTokens = regexp.MustCompile(`(?s):root \{.*?\n\}\n`)
-	tableStart    = regexp.MustCompile(`<table>`)
+	tableStart    = regexp.MustCompile(`<table\b`)
+	figure        = regexp.MustCompile(`<p>(<img [^>]*>)</p>`)
 )
 
 // view is the data of page.html.
@@ -129,6 +131,9 @@ func (p *page) render() (template.HTML, error) {
 	body := string(p.content)
 	if p.tree != nil {
 		for _, n := range descendants(p.tree) {
+			if n.Kind() == tableast.KindTable {
+				p.labelCells(n)
+			}
 			if h, ok := n.(*ast.Heading); ok && h.Level > 1 {
 				id, _ := h.AttributeString("id")
 				h.AppendChild(h, verbatim(`<a class="anchor" href="#`+html.EscapeString(string(id.([]byte)))+`" aria-label="Link to this section"></a>`))
@@ -146,7 +151,28 @@ func (p *page) render() (template.HTML, error) {
 		tables++
 		return fmt.Sprintf(`<div class="scroll" role="group" aria-label="Table %d" tabindex="0">%s`, tables, tag)
 	})
+	body = figure.ReplaceAllString(body, `<div class="scroll" role="group" aria-label="Figure" tabindex="0">$1</div>`)
 	return template.HTML(strings.NewReplacer("</table>", "</table></div>", "<pre>", `<pre tabindex="0">`, "<th></th>", "<td></td>").Replace(body)), nil
+}
+
+// labelCells lets a phone show each row of a wide table with long texts as a block. As columns, the texts would lie
+// outside the screen, and make the visible part of their rows tall and blank.
+func (p *page) labelCells(table ast.Node) {
+	const minColumns, minText = 4, 80
+	rows := children(table)
+	head := children(rows[0])
+	isLong := func(n ast.Node) bool { return n.Kind() == tableast.KindTableCell && len(p.plainText(n)) >= minText }
+	if len(head) < minColumns || !slices.ContainsFunc(descendants(table), isLong) {
+		return
+	}
+	table.SetAttributeString("class", []byte("wide"))
+	for _, row := range rows[1:] {
+		for i, cell := range children(row) {
+			if label := p.plainText(head[i]); i > 0 && label != "" {
+				cell.SetAttributeString("data-label", []byte(label))
+			}
+		}
+	}
 }
 
 // writeSearchIndex adds the text of all sections, as search.ts reads it. It is a script, because a page that was

@@ -60,7 +60,7 @@ function describe(count: number): string {
 }
 
 function show(query: string): void {
-  const words = query.toLowerCase().split(/\s+/).filter(Boolean).slice(0, maxWords);
+  const words = query.toLowerCase().split(/[\s"“”]+/).filter(Boolean).slice(0, maxWords);
   const found = words.length > 0 ? search(words) : [];
   const pattern = new RegExp(`(${words.map((word) => word.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&")).join("|")})`, "i");
   const items = found.slice(0, maxResults).map((section) => {

@@ -1,0 +1,117 @@
+package manual
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+
+	"gatehouse/appliance/base/manual"
+	"gatehouse/cmd/gatehouse/internal/cli"
+)
+
+const searchHint = "'gatehouse manual --search WORDS' finds sections"
+
+// excerpt is a page, a section or a text file.
+type excerpt struct {
+	Path string `json:"path"`
+	Text string `json:"text"`
+}
+
+// read returns the page, section or text file that ref names.
+func (b *book) read(ref string) (*excerpt, error) {
+	name, anchor, _ := strings.Cut(ref, "#")
+	file, err := b.find(name)
+	if err != nil {
+		return nil, err
+	}
+	text, i := b.texts[file], slices.IndexFunc(b.pages, func(p manual.Page) bool { return p.Path == file })
+	switch {
+	case text == "":
+		return nil, fmt.Errorf("%w: %s needs a browser: open %s on a node, or write the manual to a folder with --out DIR",
+cli.ErrUsage, file, manual.URL(file))
+	case i < 0:
+		return &excerpt{file, text}, nil
+	case anchor == "":
+		return &excerpt{file, spellOutLinks(text, file)}, nil
+	}
+	s, anchor, err := findSection(&b.pages[i], anchor)
+	if err != nil {
+		return nil, err
+	}
+	return &excerpt{file + "#" + anchor, spellOutLinks(text[s.Start:s.End], file)}, nil
+}
+
+// matches returns the file with the given path or URL, or else all whose paths end in name. Case and extension are optional.
+func (b *book) matches(name string) (ending []string) {
+	name = strings.ToLower(name)
+	stem := strings.TrimSuffix(strings.TrimSuffix(name, ".md"), ".html")
+	for _, file := range slices.Sorted(maps.Keys(b.texts)) {
+		short := strings.ToLower(strings.TrimSuffix(file, path.Ext(file)))
+		isPicture := b.texts[file] == "" && path.Ext(file) != ".html" // it may have the name of its page
+		switch {
+		case short == stem && !isPicture, short == "docs/"+stem && !isPicture, strings.HasSuffix(name, strings.ToLower(manual.URL(file))):
+			return []string{file}
+		case strings.HasSuffix("/"+strings.ToLower(file), "/"+name), !isPicture && strings.HasSuffix(short, "/"+stem):
+			ending = append(ending, file)
+		}
+	}
+	return ending
+}
+
+// find returns the path of the only file that name matches.
+func (b *book) find(name string) (string, error) {
+	switch found := b.matches(name); {
+	case len(found) == 1:
+		return found[0], nil
+	case len(found) > 1:
+		return "", fmt.Errorf("%w: %q names several pages; choose %s", cli.ErrUsage, name, strings.Join(found, " or "))
+	}
+	stem := func(file string) string { return strings.ToLower(strings.TrimSuffix(path.Base(file), path.Ext(file))) }
+	known := map[string]string{}
+	for _, p := range b.pages {
+		known[p.Path] = stem(p.Path)
+	}
+	return "", fmt.Errorf("%w: the manual has no page %.80q; %s%s, and 'gatehouse manual' lists the pages",
+cli.ErrUsage, name, suggest(stem(name), known), searchHint)
+}
+
+// findSection returns the section with the given anchor or heading, or the only one whose anchor contains it.
+func findSection(p *manual.Page, asked string) (s manual.Section, anchor string, err error) {
+	want := strings.Join(strings.Fields(strings.ToLower(asked)), "-")
+	var partial []string
+	known := map[string]string{}
+	for _, one := range p.Sections {
+		ref := p.Path + "#" + one.Anchors[0]
+		known[ref] = one.Anchors[0]
+		switch {
+		case slices.Contains(one.Anchors, want):
+			return one, want, nil
+		case strings.EqualFold(one.Title, asked):
+			return one, one.Anchors[0], nil
+		case strings.Contains(one.Anchors[0], want):
+			s, partial = one, append(partial, ref)
+		}
+	}
+	switch {
+	case len(partial) == 1:
+		return s, s.Anchors[0], nil
+	case len(partial) > 1:
+		return s, "", fmt.Errorf("%w: %.80q names several sections; choose one:\n  %s", cli.ErrUsage, asked, strings.Join(partial, "\n  "))
+	}
+	return s, "", fmt.Errorf("%w: %s has no section %.80q; %s%s", cli.ErrUsage, p.Path, asked, suggest(want, known), searchHint)
+}
+
+// suggest proposes the reference whose name is closest to wrong, if they differ by no more than a typing error.
+func suggest(wrong string, names map[string]string) string {
+	distance := func(ref string) int { return levenshtein.ComputeDistance(wrong, names[ref]) }
+	best := slices.MinFunc(slices.Sorted(maps.Keys(names)), func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
+	if distance(best) > len(wrong)/3 {
+		return ""
+	}
+	return "did you mean " + best + "? "
+}
