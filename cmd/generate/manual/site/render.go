@@ -158,10 +158,12 @@ func (p *page) render() (template.HTML, error) {
 // labelCells lets a phone show each row of a wide table with long texts as a block. As columns, the texts would lie
 // outside the screen, and make the visible part of their rows tall and blank.
 func (p *page) labelCells(table ast.Node) {
-	const minColumns, minText = 4, 80
+	const minColumns, minText = 4, 30
 	rows := children(table)
 	head := children(rows[0])
-	isLong := func(n ast.Node) bool { return n.Kind() == tableast.KindTableCell && len(p.plainText(n)) >= minText }
+	isLong := func(n ast.Node) bool {
+		return n.Kind() == tableast.KindTableCell && n.PreviousSibling() != nil && len(p.plainText(n)) >= minText
+	}
 	if len(head) < minColumns || !slices.ContainsFunc(descendants(table), isLong) {
 		return
 	}
