@@ -331,7 +331,7 @@ func (s *Server) checkHealth(ctx context.Context, to string, before *Member) err
 		return errors.New("the node has not started yet")
 	case m.Sealed:
 		return fmt.Errorf("%w: run 'gatehouse unseal' for it, with --file, --hsm, --passphrase-file FILE or --share-file FILE, "+
-"and then this command again", ErrSealed)
+			"and then this command again", ErrSealed)
 	case m.unavailableReason() != "":
 		return errors.New("the node is catching up")
 	}

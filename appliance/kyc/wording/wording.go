@@ -73,12 +73,12 @@ func RolePurpose(r access.Role) string {
 	return map[access.Role]string{
 		access.PlatformAdmin: "Runs the cluster: nodes, seal, keys, backups, model packs and tenants.",
 		access.TenantAdmin:   "Administers one tenant: its staff, API clients, integrations, rules and settings.",
-		access.Operator:      "Starts verifications and reads their decisions, as branch staff or as the bank's own system. " +
-"Suspicions are normally withheld.",
-		access.Reviewer:      "Looks at the evidence of cases and decides them.",
-		access.Compliance:    "Decides escalated cases and screening alerts, manages lists, the blocklist and retention, and exports or erases personal data.",
-		access.Auditor:       "Reads, exports and verifies the audit log, and reads the rules and settings.",
-		access.Monitor:       "Reads health and metrics, as a monitoring system does.",
+		access.Operator: "Starts verifications and reads their decisions, as branch staff or as the bank's own system. " +
+			"Suspicions are normally withheld.",
+		access.Reviewer:   "Looks at the evidence of cases and decides them.",
+		access.Compliance: "Decides escalated cases and screening alerts, manages lists, the blocklist and retention, and exports or erases personal data.",
+		access.Auditor:    "Reads, exports and verifies the audit log, and reads the rules and settings.",
+		access.Monitor:    "Reads health and metrics, as a monitoring system does.",
 	}[r]
 }
 

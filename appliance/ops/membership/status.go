@@ -207,7 +207,7 @@ func (o *Overview) addAdvice(voters, up, withheld int) {
 				"%s does not answer: check that server. If it will not come back, run 'gatehouse cluster replace %s'.", name, name)
 		case m.Report.Sealed:
 			cite("docs/runbook.md#a-node-is-sealed",
-"%s is sealed: run 'gatehouse unseal' there, with --file, --hsm, --passphrase-file FILE or --share-file FILE.", name)
+				"%s is sealed: run 'gatehouse unseal' there, with --file, --hsm, --passphrase-file FILE or --share-file FILE.", name)
 		case m.Report.Full:
 			cite("docs/runbook.md#a-disk-is-full", "%s has a full disk: free some space there.", name)
 		}

@@ -152,7 +152,7 @@ func (s *Server) serveMissing(w http.ResponseWriter, r *http.Request) {
 	setSecurityHeaders(w.Header(), "")
 	w.Header().Set("Content-Type", contentType(".html"))
 	w.WriteHeader(http.StatusNotFound)
-	_, _ = io.WriteString(w, missingPage)
+	_, _ = fmt.Fprint(w, missingPage)
 }
 
 // send writes the response. A write fails only if the client has gone, so errors are dropped.

@@ -33,7 +33,7 @@ func (b *book) read(ref string) (*excerpt, error) {
 	switch {
 	case text == "":
 		return nil, fmt.Errorf("%w: %s needs a browser: open %s on a node, or write the manual to a folder with --out DIR",
-cli.ErrUsage, file, manual.URL(file))
+			cli.ErrUsage, file, manual.URL(file))
 	case i < 0:
 		return &excerpt{file, text}, nil
 	case anchor == "":
@@ -77,7 +77,7 @@ func (b *book) find(name string) (string, error) {
 		known[p.Path] = stem(p.Path)
 	}
 	return "", fmt.Errorf("%w: the manual has no page %.80q; %s%s, and 'gatehouse manual' lists the pages",
-cli.ErrUsage, name, suggest(stem(name), known), searchHint)
+		cli.ErrUsage, name, suggest(stem(name), known), searchHint)
 }
 
 // findSection returns the section with the given anchor or heading, or the only one whose anchor contains it.

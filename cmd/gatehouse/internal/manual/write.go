@@ -58,7 +58,7 @@ func writeAll(built fs.FS, dir string) error {
 				return err
 			}
 			if bytes.Equal(old, f.content) || bytes.Contains(earlier, []byte(sum(f.name, old))) ||
-f.name == sumsFile && strings.HasPrefix(string(old), sumsHeader) {
+				f.name == sumsFile && strings.HasPrefix(string(old), sumsHeader) {
 				continue
 			}
 		}
