@@ -11,7 +11,8 @@ export CGO_ENABLED := 1
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
-FUZZTIME    := 30s
+FUZZTIME    := 1m
+FUZZED      := ./...
 # The random seed for 'make chaos'. It differs on every run.
 SEED        := $(shell date +%s)
 # The number of packages tested in parallel. It exceeds the number of cores because
@@ -188,10 +189,10 @@ lint: assets
 		echo 'govulncheck: SKIPPED, its database cannot be reached from here'; \
 	else cat build/govulncheck.txt; exit 1; fi
 
-# Runs each fuzz target for FUZZTIME. Before 1.27, Go sometimes reports the end of that time
+# Runs each fuzz target of FUZZED for FUZZTIME. Before 1.27, Go sometimes reports the end of that time
 # as a failure (golang/go#75804), in which case the target is run again.
 fuzz: assets
-	@for pkg in $$(go list ./...); do \
+	@for pkg in $$(go list $(FUZZED)); do \
 		for f in $$(go test -list '^Fuzz' $$pkg | grep '^Fuzz' || true); do \
 			echo "$$pkg $$f"; run="go test -run ^$$ -fuzz ^$$f$$ -fuzztime $(FUZZTIME) -fuzzminimizetime 10x -parallel 2 $$pkg"; \
 			$$run | tee build/fuzz.txt || { grep -qx ' *context deadline exceeded' build/fuzz.txt && $$run; } || exit 1; \
