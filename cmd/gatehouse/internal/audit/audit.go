@@ -172,9 +172,7 @@ func checkLogFlag(log string) error {
 }
 
 func defineTrustFlag(fs *flag.FlagSet) *string {
-	file := new(string)
-	defineFile(fs, file, "trust", "trust the key in this `FILE` instead of the node's own")
-	return file
+	return fs.String("trust", "", "trust the key in this `FILE` instead of the node's own")
 }
 
 type tailFlags struct {

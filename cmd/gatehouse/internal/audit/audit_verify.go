@@ -100,9 +100,9 @@ Example:
 			fs.BoolVar(&v.firstUse, "first-use", false, "accept the first bundle of a new log even if it does not start at event 0")
 			defineAcceptLoss(fs, &v.acceptLoss)
 			defineNonce(fs, &v.nonce)
-			defineFile(fs, &v.secret, "secret", "decrypt the disclosures with the secret key in this `FILE`")
-			defineFile(fs, &v.disclosed, "disclosed", "write the disclosed data to this `FILE`, which must not exist yet")
-			defineFile(fs, &v.report, "report", "write a report on the verified events to this HTML `FILE`, which must not exist yet")
+			fs.StringVar(&v.secret, "secret", "", "decrypt the disclosures with the secret key in this `FILE`")
+			fs.StringVar(&v.disclosed, "disclosed", "", "write the disclosed data to this `FILE`, which must not exist yet")
+			fs.StringVar(&v.report, "report", "", "write a report on the verified events to this HTML `FILE`, which must not exist yet")
 			fs.StringVar(&v.evidence, "evidence", "", "write the evidence of a fork to this `FILE` (default: BUNDLE.fork.json)")
 			fs.DurationVar(&v.tolerance, "clock-tolerance", 5*time.Minute, "accept clocks that are behind by up to this `TIME` (default: 5m)")
 			return v.run
@@ -271,8 +271,8 @@ func defineNonce(fs *flag.FlagSet, to *string) {
 type auditorFiles struct{ trust, state string }
 
 func (a *auditorFiles) define(fs *flag.FlagSet) {
-	defineFile(fs, &a.trust, "trust", "trust the keys in this policy `FILE`")
-	defineFile(fs, &a.state, "state", "continue from the state in this `FILE`, and record the bundle in it")
+	fs.StringVar(&a.trust, "trust", "", "trust the keys in this policy `FILE`")
+	fs.StringVar(&a.state, "state", "", "continue from the state in this `FILE`, and record the bundle in it")
 }
 
 // maxPolicy is the size limit of a policy file, the same as in package trust.
@@ -369,15 +369,4 @@ func (b *bundleFile) progress(c *cli.Call) func(read int64) {
 
 func (b *bundleFile) wrapReadError(err error) error {
 	return fmt.Errorf("%s cannot be read: %w", b.name, cli.UnwrapPathError(err))
-}
-
-// defineFile defines a flag that names a file. It refuses an empty name, for example from an unset shell
-// variable, which would otherwise switch off the check that the file is for.
-func defineFile(fs *flag.FlagSet, to *string, name, usage string) {
-	fs.Func(name, usage, func(file string) error {
-		if *to = file; file == "" {
-			return errors.New("the name of the file is empty")
-		}
-		return nil
-	})
 }

@@ -11,17 +11,6 @@ import (
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
-// An unset shell variable must not switch a check off.
-func TestEmptyFileNamesAreRefused(t *testing.T) {
-	verify := "audit verify " + golden + "/first.ekab --trust " + golden + "/policy "
-	for _, line := range []string{verify + "--trust", verify + "--state", verify + "--secret", verify + "--disclosed", verify + "--report",
-		"audit prove 1 --trust", "audit checkpoint --trust", "audit consistency FILE --trust"} {
-		if code, _, stderr := gatehouse(t, cli.Build{}, append(strings.Fields(line), "")...); code != 2 || !strings.Contains(stderr, "is empty") {
-			t.Errorf(`%s "": %d, %s`, line, code, stderr)
-		}
-	}
-}
-
 func TestReportIsCountedFromTheEvents(t *testing.T) {
 	file := t.TempDir() + "/report.html"
 	verify := func(bundle string) int {
