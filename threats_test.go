@@ -9,23 +9,23 @@ import (
 	"testing"
 )
 
-// TestEveryThreatNamesItsTests keeps the manual's table of threats true when tests are renamed or deleted.
+// TestEveryThreatNamesItsTests keeps the manual's list of threats true when tests are renamed or deleted.
 func TestEveryThreatNamesItsTests(t *testing.T) {
 	t.Parallel()
 	const threats = 48
-	row := regexp.MustCompile(`(?m)^\| (\d+) \|.*\| (met|partly met|not met|not applicable) \|([^|]*)\|$`)
+	entry := regexp.MustCompile(`(?ms)^\*\*(\d+)\. .*?\*\*\s\*(Met|Partly\smet|Not\smet|Not\sapplicable)\.\*.*?\n\n((?:>[^\n]*\n)*)`)
 	testName := regexp.MustCompile("`([\\w/]+)\\.((?:Test|Fuzz)\\w+)`")
-	rows := row.FindAllStringSubmatch(readPage(t, "docs/evaluate/threats.md"), -1)
-	if len(rows) != threats {
-		t.Errorf("%d threats have a status, want %d", len(rows), threats)
+	entries := entry.FindAllStringSubmatch(readPage(t, "docs/evaluate/threats.md"), -1)
+	if len(entries) != threats {
+		t.Errorf("%d threats have a status, want %d", len(entries), threats)
 	}
-	for i, r := range rows {
+	for i, r := range entries {
 		number, status, tests := r[1], r[2], testName.FindAllStringSubmatch(r[3], -1)
 		if number != strconv.Itoa(i+1) {
 			t.Fatalf("threat %s stands in place of %d", number, i+1)
 		}
-		if len(tests) == 0 && (status == "met" || status == "partly met") {
-			t.Errorf("threat %s is %s, but names no test", number, status)
+		if len(tests) == 0 && !strings.HasPrefix(status, "Not") {
+			t.Errorf("threat %s names no test", number)
 		}
 		for _, test := range tests {
 			files, _ := filepath.Glob(test[1] + "/*_test.go")
