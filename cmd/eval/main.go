@@ -121,6 +121,12 @@ func run(ctx context.Context, args []string, out, errOut io.Writer) int {
 		fmt.Fprintf(errOut, "eval %s: %v; see 'eval help'\n", args[0], err)
 		return 2
 	}
+	if f.doc != "" {
+		if err := figure.CheckPage(f.doc, args[0]); err != nil {
+			fmt.Fprintf(errOut, "eval %s: --doc: %v; see 'eval help'\n", args[0], err)
+			return 2
+		}
+	}
 	r := &figure.Report{Out: out, Progress: errOut, Dir: filepath.Join(figure.BuildDir, "figures")}
 	err := verbs[args[0]](ctx, r)
 	if e := r.Close(err == nil); err == nil {

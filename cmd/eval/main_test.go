@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -175,11 +176,15 @@ func TestClusterUsage(t *testing.T) {
 // Without data every figure is skipped, and that is no failure.
 func TestNoData(t *testing.T) {
 	t.Chdir(t.TempDir())
+	page := "# Accuracy\n\n" + figure.MeasuredBy("accuracy") + " earlier.\n"
+	if err := os.WriteFile("page.md", []byte(page), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	for _, k := range []struct {
 		args []string
 		want []string
 	}{
-		{[]string{"accuracy", "--data", "absent", "--doc", "docs/evaluate/accuracy.md"}, []string{"There is no evaluation data at absent",
+		{[]string{"accuracy", "--data", "absent", "--doc", "page.md"}, []string{"There is no evaluation data at absent",
 			"figure lfw_accuracy - % goal >= 99.4 skipped:no-data", "figure mrz_trusted_wrong - of_208_readings goal <= 1 skipped:no-data"}},
 		{[]string{"accuracy", "--data", "absent", "--only", "mrz"}, []string{"figure mrz_lines_exact - ratio goal >= 0.85 skipped:no-data"}},
 		{[]string{"chips", "--data", "absent"}, []string{"figure bad_chips_assured - % goal <= 0 skipped:no-data"}},
@@ -197,8 +202,41 @@ func TestNoData(t *testing.T) {
 			}
 		}
 	}
-	if _, err := os.Stat("docs"); !errors.Is(err, os.ErrNotExist) {
-		t.Error("a page without figures was written")
+	if got, err := os.ReadFile("page.md"); err != nil || string(got) != page {
+		t.Errorf("a page without figures was written: %q, %v", got, err)
+	}
+}
+
+// An edit of the manual must not remove the place where a target of the Makefile writes its tables.
+func TestPagesHaveThePartsThatMakeWrites(t *testing.T) {
+	t.Chdir("../..")
+	makefile, err := os.ReadFile("Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	expanded := strings.ReplaceAll(string(makefile), "$(PERFORMANCE)", "--doc docs/evaluate/performance.md")
+	calls := regexp.MustCompile(`go run \./cmd/eval ([a-z]+) .*--doc (\S+)`).FindAllStringSubmatch(expanded, -1)
+	if len(calls) < 15 {
+		t.Fatalf("only %d commands were found in the Makefile", len(calls))
+	}
+	for _, call := range calls {
+		if err := figure.CheckPage(call[2], call[1]); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestWrongPageIsRefusedBeforeTheRun(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("other.md", []byte("# Another page\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for _, page := range []string{"other.md", "absent.md"} {
+		var out, errOut bytes.Buffer
+		code := run(t.Context(), []string{"keys", "--rows", "100", "--doc", page}, &out, &errOut)
+		if code != 2 || out.Len() > 0 || !strings.Contains(errOut.String(), page) {
+			t.Errorf("%s: exit code %d, output %q, error %q", page, code, out.String(), errOut.String())
+		}
 	}
 }
 

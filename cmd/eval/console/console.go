@@ -178,7 +178,7 @@ func (m *measurement) queue(ctx context.Context) error {
 			return err
 		}
 		took = append(took, milliseconds(time.Since(begin)))
-		if !bytes.Contains(page, fmt.Appendf(nil, "%d free", m.cases)) {
+		if !bytes.Contains(bytes.ReplaceAll(page, []byte(","), nil), fmt.Appendf(nil, ">%d unassigned", m.cases)) {
 			return fmt.Errorf("the queue does not have %d cases: %.2000s", m.cases, page)
 		}
 	}

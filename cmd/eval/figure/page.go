@@ -17,22 +17,37 @@ const dataFile = "figures.txt"
 // MeasuredBy returns the words that begin a command's part of a page.
 func MeasuredBy(command string) string { return "Measured by `go run ./cmd/eval " + command + "`" }
 
+// CheckPage returns an error if page has no part for command. Call it before a run, so that hours of
+// measuring are not lost to a wrong page.
+func CheckPage(page, command string) error {
+	_, _, err := cutPage(page, command)
+	return err
+}
+
+// cutPage returns the text of page before and after the words that begin a command's part.
+func cutPage(page, command string) (before, rest string, err error) {
+	text, err := os.ReadFile(page)
+	if err != nil {
+		return "", "", err
+	}
+	before, rest, found := strings.Cut(string(text), "\n"+MeasuredBy(command))
+	if !found {
+		return "", "", fmt.Errorf("%s has no line that starts with %q", page, MeasuredBy(command))
+	}
+	return before, rest, nil
+}
+
 // UpdatePage replaces a command's part of a page with the tables of this run. The part starts with
 // MeasuredBy(command) and ends before the next second-level heading; the rest of the page is kept.
 func (r *Report) UpdatePage(page, command, machine string, day time.Time) error {
-	old, err := os.ReadFile(page)
+	before, rest, err := cutPage(page, command)
 	if err != nil {
 		return err
-	}
-	start := MeasuredBy(command)
-	before, rest, found := strings.Cut(string(old), "\n"+start)
-	if !found {
-		return fmt.Errorf("%s has no line that starts with %q", page, start)
 	}
 	if r.Setup != "" {
 		machine += ", with " + r.Setup
 	}
-	text := fmt.Sprintf("%s\n%s on %s: %s.\n%s", before, start, day.Format(time.DateOnly), machine, r.Markdown("###"))
+	text := fmt.Sprintf("%s\n%s on %s: %s.\n%s", before, MeasuredBy(command), day.Format(time.DateOnly), machine, r.Markdown("###"))
 	if i := strings.Index(rest, "\n## "); i >= 0 {
 		text += rest[i:]
 	}
