@@ -57,6 +57,8 @@ type Worklist struct {
 	Counts map[View]int
 	// These are the values by which the cases can be filtered.
 	Reasons, Owners, Branches []string
+
+	trimmed int // matches that come after the page, and were dropped during the scan
 }
 
 // Owner returns who has decided the case, has claimed it, or else to whom it is assigned, or "".
@@ -110,6 +112,7 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 					row.Late = row.Late || row.DueNs <= now // the state marks it with the next tick
 					w.add(redact(row, now), c.Client, &f)
 				}
+				w.trim(&f)
 				more = len(rows) == scanBatch
 			}
 		}
@@ -131,24 +134,43 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 	if f.View != Decided {
 		slices.SortFunc(w.Cases, f.compare)
 	}
-	w.Matches = len(w.Cases)
+	w.Matches = len(w.Cases) + w.trimmed
 	w.Offset = max(0, min(f.Offset, (w.Matches-1)/f.Limit*f.Limit))
-	w.Cases = w.Cases[w.Offset:min(w.Matches, w.Offset+f.Limit)]
+	w.Cases = w.Cases[w.Offset:min(len(w.Cases), w.Offset+f.Limit)]
 	return w, s.annotate(w.Cases...)
 }
 
 // add counts an open case, and keeps it if it matches f.
 func (w *Worklist) add(c *Case, caller string, f *Filter) {
-	owner := c.Owner()
-	in := map[View]bool{AllOpen: true, Mine: owner == caller || c.Assignee == caller, Unassigned: owner == "", Overdue: c.Late, SecondVote: c.AwaitsSecond()}
-	for view, is := range in {
-		if is {
+	inView := false
+	count := func(view View, has bool) {
+		if has {
 			w.Counts[view]++
+			inView = inView || view == f.View
 		}
 	}
+	owner := c.Owner()
+	count(AllOpen, true)
+	count(Mine, owner == caller || c.Assignee == caller)
+	count(Unassigned, owner == "")
+	count(Overdue, c.Late)
+	count(SecondVote, c.AwaitsSecond())
 	if f.View != Decided {
-		w.offer(c, in[f.View], f)
+		w.offer(c, inView, f)
 	}
+}
+
+// trim drops the cases that come after the requested page, so that a long queue is never in memory as a whole.
+// It waits until that halves the list, which keeps the sorting cheap for a late page too. A filter that is applied
+// after the scan needs all cases.
+func (w *Worklist) trim(f *Filter) {
+	offset := max(0, f.Offset)
+	if f.Branch != "" || f.Search != nil || len(w.Cases)/2-f.Limit < offset {
+		return
+	}
+	slices.SortFunc(w.Cases, f.compare)
+	w.trimmed += len(w.Cases) - offset - f.Limit
+	w.Cases = slices.Delete(w.Cases, offset+f.Limit, len(w.Cases))
 }
 
 // addDecided keeps the latest decided cases of the queues that match f, the latest first.

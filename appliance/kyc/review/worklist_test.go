@@ -1,0 +1,48 @@
+package review_test
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Pages of a queue that is longer than one scan batch hold the same cases as the whole list, in every order.
+func TestPagesOfALongWorklist(t *testing.T) {
+	const cases, limit = 620, 50
+	s, c, _, _ := openCase(t, false)
+	random := rand.New(rand.NewPCG(1, 2))
+	for range cases - 1 {
+		c.Advance(time.Second)
+		c.NewDecidedSession(state.InReview, &command.Triage{Priority: 1 + random.Uint32N(4), Desk: state.QueueReview,
+			WithinNs: int64(time.Duration(1+random.IntN(48)) * time.Hour)})
+	}
+	list := func(f review.Filter) (w *review.Worklist, ids []string) {
+		t.Helper()
+		w, err := s.Worklist(t.Context(), anna, f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if w.Matches != cases || w.Counts[review.Unassigned] != cases {
+			t.Fatalf("%+v: %d matches and the counts %v, want %d", f, w.Matches, w.Counts, cases)
+		}
+		for _, one := range w.Cases {
+			ids = append(ids, one.ID)
+		}
+		return w, ids
+	}
+	for _, order := range []string{"", review.ByDeadline, review.ByAge} {
+		_, all := list(review.Filter{Order: order, Limit: cases})
+		for asked, offset := range map[int]int{-7: 0, 0: 0, 50: 50, 133: 133, 200: 200, 550: 550, 600: 600, cases: 600, math.MaxInt: 600} {
+			w, page := list(review.Filter{Order: order, Offset: asked, Limit: limit})
+			if w.Offset != offset || !slices.Equal(page, all[offset:min(cases, offset+limit)]) {
+				t.Errorf("order %q from %d: the page starts at %d, want %d, or holds other cases", order, asked, w.Offset, offset)
+			}
+		}
+	}
+}
