@@ -126,13 +126,14 @@ func (c *customer) proceed(goal string) (states []string, usedButton bool) {
 	c.t.Helper()
 	const mostPages = 30 // with every retake and every try
 	for range mostPages {
-		// The page may be left at any time, so its state goes through sessionStorage.
-		c.until(`sessionStorage.seen !== String(performance.timeOrigin)
+		// The page may be left at any time, so its state goes through sessionStorage. isLeaving is set on the document, because
+		// "window" can already mean the next page. Like a customer, this needs the page's script but not its load event.
+		c.poll(`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd > 0 && (sessionStorage.seen !== String(performance.timeOrigin)
 			? (sessionStorage.seen = performance.timeOrigin, sessionStorage.state = document.body.dataset.state)
-			: !window.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
+			: !document.isLeaving && (` + showing("advice", "manual") + ` && ` + clicking("#shutter") + ` && (sessionStorage.usedButton = true)
 			|| ` + clicking("#use") + ` || ` + clicking("[data-phase=intro] ~ * #begin") + `
-			|| (window.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `
-			|| ` + clicking("#retry") + `)) && false`)
+			|| (document.isLeaving = ` + clicking("#skip:not([data-state=challenge] *)") + ` || ` + clicking("#submit") + `
+			|| ` + clicking("#retry") + `)) && false)`)
 		state := c.stored("state")
 		if state == "unavailable" && isStrict() {
 			c.t.Fatalf("the page is unavailable after %v", states)

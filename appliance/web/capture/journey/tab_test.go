@@ -61,19 +61,26 @@ func ask[T any](b *tab, expression string) (v T) {
 	return v
 }
 
-// until evaluates an expression until it is true, also across navigations.
+// until evaluates an expression on a loaded page until it is true, also across navigations.
 func (b *tab) until(expression string) {
+	b.t.Helper()
+	b.poll(`document.readyState === "complete" && (` + expression + ")")
+}
+
+// poll is like until, but does not wait for the page.
+func (b *tab) poll(expression string) {
 	b.t.Helper()
 	var err error
 	testwait.Until(b.t, func() (holds bool) {
 		ctx, cancel := context.WithTimeout(context.Background(), testwait.Timeout)
 		defer cancel()
-		if err = b.evaluate(ctx, `document.readyState === "complete" && !!(`+expression+")", &holds); !holds {
+		if err = b.evaluate(ctx, "!!("+expression+")", &holds); !holds {
 			time.Sleep(100 * time.Millisecond) // leaves the CPU to the camera
 		}
 		return holds
 	}, func() string {
-		return fmt.Sprintf("%s (%v), at\n%s", expression, err, ask[string](b, `document.body.innerText + "\n" + sessionStorage.log`))
+		return fmt.Sprintf("%s (%v), at\n%s", expression, err, ask[string](b, `[document.body.innerText, sessionStorage.log,
+			JSON.stringify({ready: document.readyState, isHidden: document.hidden, isLeaving: document.isLeaving})].join("\n")`))
 	})
 }
 
