@@ -21,9 +21,11 @@ func (v *View) Cases(tenant, queueName, after string, limit int) (all []*command
 	if after != "" {
 		from = append(from, 0)
 	}
+	get := v.getNearby(cases) // the cases of one priority are due in about the order of their sessions
 	v.scan(queue, prefix, from, func(k, _ []byte) bool {
 		var c *command.Case
-		if c, err = v.Case(tenant, sessionAtPosition(k[len(prefix):])); err != nil {
+		row := key(tenant, sessionAtPosition(k[len(prefix):]))
+		if c, err = decodeRow[command.Case](cases, row, get(row)); err != nil {
 			err = corruptRowError(queue, k, err)
 			return false
 		}

@@ -144,6 +144,25 @@ const fillPercent = 0.9
 
 func (r *tableReader) get(t table, k []byte) []byte { return r.buckets[t].Get(k) }
 
+// getNearby returns a function like get for many keys of one table. It tries the rows after its previous result
+// before it searches the tree, which makes it several times faster for keys that mostly ascend in small steps.
+func (r *tableReader) getNearby(t table) func(k []byte) []byte {
+	const maxSteps = 8
+	c := r.buckets[t].Cursor()
+	var at, value []byte
+	return func(k []byte) []byte {
+		for i := 0; i < maxSteps && at != nil && bytes.Compare(at, k) < 0; i++ {
+			at, value = c.Next()
+		}
+		if !bytes.Equal(at, k) {
+			if at, value = c.Seek(k); !bytes.Equal(at, k) {
+				return nil
+			}
+		}
+		return value
+	}
+}
+
 // scan calls do for the rows whose key begins with prefix and is not before
 // from, until it returns false.
 func (r *tableReader) scan(t table, prefix, from []byte, do func(k, v []byte) bool) {
@@ -207,7 +226,14 @@ func load[T any, P interface {
 	*T
 	proto.Message
 }](r reader, t table, k []byte) (P, error) {
-	b := r.get(t, k)
+	return decodeRow[T, P](t, k, r.get(t, k))
+}
+
+// decodeRow decodes b, the value of a row that was looked up. It returns ErrNotFound if b is nil.
+func decodeRow[T any, P interface {
+	*T
+	proto.Message
+}](t table, k, b []byte) (P, error) {
 	if b == nil {
 		return nil, ErrNotFound
 	}

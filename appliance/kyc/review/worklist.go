@@ -99,30 +99,20 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 		return nil, err
 	}
 	w := &Worklist{Counts: map[View]int{}}
+	for _, queue := range queues {
+		if err := s.addOpen(ctx, w, c, queue, &f); err != nil {
+			return nil, err
+		}
+	}
 	err = s.store.State.View(func(v *state.View) error {
-		now := s.now(v)
-		for _, queue := range queues {
-			for after, more := "", true; more; {
-				rows, err := v.Cases(c.Tenant, queue, after, scanBatch)
-				if err = cmp.Or(err, ctx.Err()); err != nil {
-					return err
-				}
-				for _, row := range rows {
-					after = state.CasePosition(row)
-					row.Late = row.Late || row.DueNs <= now // the state marks it with the next tick
-					w.add(redact(row, now), c.Client, &f)
-				}
-				w.trim(&f)
-				more = len(rows) == scanBatch
-			}
-		}
-		if f.View == Decided {
-			if err := w.addDecided(v, c, queues, &f); err != nil {
-				return err
-			}
-		}
 		w.Branches = v.CountedBranches(c.Tenant)
-		return w.keepBranch(v, f.Branch)
+		if f.View != Decided {
+			return nil
+		}
+		if err := w.addDecided(v, c, queues, &f); err != nil {
+			return err
+		}
+		return w.keepBranch(v, f.Branch, 0)
 	})
 	if err == nil && f.Search != nil {
 		err = w.keepFound(f.Search)
@@ -138,6 +128,31 @@ func (s *Service) Worklist(ctx context.Context, c access.Caller, f Filter) (*Wor
 	w.Offset = max(0, min(f.Offset, (w.Matches-1)/f.Limit*f.Limit))
 	w.Cases = w.Cases[w.Offset:min(len(w.Cases), w.Offset+f.Limit)]
 	return w, s.annotate(w.Cases...)
+}
+
+// addOpen adds the open cases of a queue to w. Each batch has a view of its own, because a view makes all other reads
+// and writes of the node wait. A case that moves between two batches may therefore be missed or counted twice, until
+// the page is next loaded.
+func (s *Service) addOpen(ctx context.Context, w *Worklist, c access.Caller, queue string, f *Filter) error {
+	for after, more := "", true; more; {
+		err := s.store.State.View(func(v *state.View) error {
+			rows, err := v.Cases(c.Tenant, queue, after, scanBatch)
+			if more = len(rows) == scanBatch; more {
+				after = state.CasePosition(rows[scanBatch-1])
+			}
+			now, first := s.now(v), len(w.Cases)
+			for _, row := range rows {
+				row.Late = row.Late || row.DueNs <= now // the state marks it with the next tick
+				w.add(redact(row, now), c.Client, f)
+			}
+			return cmp.Or(err, w.keepBranch(v, f.Branch, first))
+		})
+		if err = cmp.Or(err, ctx.Err()); err != nil {
+			return err
+		}
+		w.trim(f)
+	}
+	return nil
 }
 
 // add counts an open case, and keeps it if it matches f.
@@ -161,11 +176,11 @@ func (w *Worklist) add(c *Case, caller string, f *Filter) {
 }
 
 // trim drops the cases that come after the requested page, so that a long queue is never in memory as a whole.
-// It waits until that halves the list, which keeps the sorting cheap for a late page too. A filter that is applied
-// after the scan needs all cases.
+// It waits until that halves the list, which keeps the sorting cheap for a late page too. A search runs after
+// the scan, and needs all cases.
 func (w *Worklist) trim(f *Filter) {
 	offset := max(0, f.Offset)
-	if f.Branch != "" || f.Search != nil || len(w.Cases)/2-f.Limit < offset {
+	if f.Search != nil || len(w.Cases)/2-f.Limit < offset {
 		return
 	}
 	slices.SortFunc(w.Cases, f.compare)
@@ -184,16 +199,17 @@ func (w *Worklist) addDecided(v *state.View, c access.Caller, queues []string, f
 	return err
 }
 
-// keepBranch drops the cases of other branches, unless branch is "".
-func (w *Worklist) keepBranch(v *state.View, branch string) (err error) {
+// keepBranch drops the cases of other branches from w.Cases[first:], unless branch is "".
+func (w *Worklist) keepBranch(v *state.View, branch string, first int) (err error) {
 	if branch == "" {
 		return nil
 	}
-	w.Cases = slices.DeleteFunc(w.Cases, func(c *Case) bool {
+	kept := slices.DeleteFunc(w.Cases[first:], func(c *Case) bool {
 		row, unread := v.Session(c.Tenant, c.Session)
 		err = cmp.Or(err, unread)
 		return unread != nil || branchOf(row) != branch
 	})
+	w.Cases = w.Cases[:first+len(kept)]
 	return err
 }
 
