@@ -299,6 +299,32 @@ func TestRestoreKeepsTheHoldOfSomebodyLinkedSince(t *testing.T) {
 	}
 }
 
+// Version 4 links a subject whose erasure has not reached all its sessions. A restore to before the link must not
+// give that subject the hold of the other person.
+func TestRestorePutsNoHoldOnAnErasedSubject(t *testing.T) {
+	w := foundedAt(t, 4)
+	w.decidedAs("ses_1", state.Approved)
+	w.ok(w.hold("sub_ses_1", 0))
+	w.ok(w.create("ses_0", "sub_ses_2", ""))
+	w.collected("ses_2")
+	w.ok(w.submit("ses_2"))
+	then := len(w.log)
+	w.s.SetBudget(16)
+	w.ok(w.erase("sub_ses_2")) // the entry's budget covers only ses_0
+	c := w.complete("ses_2", 1, state.Approved)
+	p := decoded[command.Complete](t, c)
+	p.SameAs = "sub_ses_1"
+	w.ok(w.with(c, p, "ses_2", "sub_ses_2"))
+	s := replayed(t, w.log[:then])
+	inherit(t, s, w.s)
+	w.s = s
+	w.view(func(v *state.View) {
+		if left, err := v.Holds("ten_a", "", 10); err != nil || len(left) != 1 || left[0].Object != "sub_ses_1" {
+			t.Errorf("holds %v, %v", left, err)
+		}
+	})
+}
+
 // A name that a reviewer has typed may hit another list, of which the state knows nothing.
 func TestWithdrawalApprovesNobodyWhoseIdentityWasTyped(t *testing.T) {
 	w := twoCustomers(t, 5)

@@ -20,7 +20,14 @@ func (h *restoreMerger) mergeHolds() error {
 		// Subjects that are linked today may have been separate at the restore time, so each subject gets the
 		// hold.
 		for _, id := range linkedSubjects(h.newestRows, now.Tenant, now.Object) {
-			err := h.mergeNewestHold(proto.CloneOf(now), id)
+			u, err := loadOptional[command.Subject](h.newestRows, subjects, key(now.Tenant, id))
+			if err != nil {
+				return err
+			}
+			if id != now.Object && u.GetErasedNs() != 0 { // version 4 can link a subject during its erasure
+				continue
+			}
+			err = h.mergeNewestHold(proto.CloneOf(now), id)
 			if err != nil && !errors.Is(err, ErrNotFound) {
 				return err
 			}
