@@ -126,6 +126,9 @@ func (a *applier) proposeOrApproveStep(m *command.Models, p *command.ChangeModel
 	if m.Stage == StagePromoted {
 		return refuse(WrongStage)
 	}
+	if isTenantDeleted(a, p.Tenant) { // its credentials and four-eyes settings are being removed
+		return refuse(NoTenant)
+	}
 	if err := a.requireRecomputed(p.LockedTenants); err != nil {
 		return err
 	}

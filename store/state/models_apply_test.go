@@ -205,3 +205,16 @@ func (g *generator) modelMove() {
 		g.step(g.modelStep(who, p))
 	}
 }
+
+// The four-eyes check reads the settings of the administrators' tenant, which its deletion removes.
+func TestDeletedTenantTakesNoModelStep(t *testing.T) {
+	w := hosted(t)
+	w.ok(w.importPack(secondPack()))
+	w.ok(w.plainStep("cli_admin", state.StepPromote))
+	w.ok(w.suspend("ten_a", false))
+	w.ok(w.requestDeletion())
+	w.ok(w.approveRequest())
+	if a := w.do(w.plainStep("cli_second", state.StepPromote)); a.Refusal != string(state.NoTenant) {
+		t.Errorf("%v", a)
+	}
+}
