@@ -304,7 +304,7 @@ build/field/before: build/field/keys store/earlier/earlier.go
 	ORT_DISABLE_TELEMETRY=1 $(MAKE) -C $@.source release KEYS=$(abspath $<)
 	@mkdir $@ && mv $@.source/build/release/*.deb $@ && rm -rf $@.source
 
-# 'make chaos' takes an hour and a half on two cores, and an estimated hour more for chaos-standby.
+# 'make chaos' takes several hours on two cores; chaos-generator and chaos-standby are the longest parts.
 # Each part is also a target of its own.
 .PHONY: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults chaos-standby
 chaos: chaos-generator chaos-backup chaos-sweeps chaos-journeys chaos-races chaos-releases chaos-faults chaos-standby
