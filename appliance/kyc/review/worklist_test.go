@@ -36,12 +36,14 @@ func TestPagesOfALongWorklist(t *testing.T) {
 		}
 		return w, ids
 	}
-	if w, err := s.Worklist(t.Context(), anna, review.Filter{Branch: "north", Limit: limit}); err != nil || w.Matches != 0 || w.Counts[review.AllOpen] != cases {
+	empty := review.Filter{Branch: "north", Limit: limit}
+	if w, err := s.Worklist(t.Context(), anna, empty); err != nil || w.Matches != 0 || w.Counts[review.AllOpen] != cases {
 		t.Errorf("a branch without cases: %+v, %v", w, err)
 	}
 	for _, order := range []string{"", review.ByDeadline, review.ByAge} {
 		_, all := list(review.Filter{Order: order, Limit: cases})
-		if _, page := list(review.Filter{Order: order, Branch: state.BranchNone, Offset: limit, Limit: limit}); !slices.Equal(page, all[limit:2*limit]) {
+		second := review.Filter{Order: order, Branch: state.BranchNone, Offset: limit, Limit: limit}
+		if _, page := list(second); !slices.Equal(page, all[limit:2*limit]) {
 			t.Errorf("order %q: the second page of the only branch holds other cases", order)
 		}
 		for asked, offset := range map[int]int{-7: 0, 0: 0, 50: 50, 133: 133, 200: 200, 550: 550, 600: 600, cases: 600, math.MaxInt: 600} {
