@@ -145,7 +145,7 @@ const fillPercent = 0.9
 func (r *tableReader) get(t table, k []byte) []byte { return r.buckets[t].Get(k) }
 
 // getNearby returns a function like get for many keys of one table. It tries the rows after its previous result
-// before it searches the tree, which makes it several times faster for keys that mostly ascend in small steps.
+// before it searches the tree, which saves the search for keys that mostly ascend in small steps.
 func (r *tableReader) getNearby(t table) func(k []byte) []byte {
 	const maxSteps = 8
 	c := r.buckets[t].Cursor()
