@@ -10,6 +10,7 @@ type queue struct {
 	reserved map[string]int
 	held     int       // reserved slots
 	since    time.Time // when the queue was last empty
+	shedAt   time.Time // when a job was last shed
 	retryAt  time.Time // retry time given to the last rejected caller
 }
 

@@ -20,7 +20,7 @@ func (p *Pool) ShouldShed(tenant string, batch bool) (after time.Duration, slow 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	q, now := p.waiting[queueIndex(batch)], time.Now()
-	if !p.c.ShedLoad || p.paused || p.blocked || q.waiting == 0 || now.Sub(q.since) < burst {
+	if !p.c.ShedLoad || p.paused || p.blocked || !q.isOverloaded(now) {
 		return 0, false
 	}
 	each := max(p.service/time.Duration(p.c.Workers), time.Millisecond)
@@ -30,6 +30,12 @@ func (p *Pool) ShouldShed(tenant string, batch bool) (after time.Duration, slow 
 	// Spread the retries at half the service rate, leaving room for new requests. If all callers resent their
 	// pictures every second, the uploads would use up the CPU.
 	after = min(max(max(q.retryAt.Sub(now), 0)+2*each, time.Second), maxRetryAfter)
-	q.retryAt = now.Add(after)
+	q.shedAt, q.retryAt = now, now.Add(after)
 	return after, true
+}
+
+// isOverloaded reports whether the queue has outlasted a burst. The overload ends only when nothing has been shed for
+// as long, because the short queue of slow workers empties again and again, and would admit a new burst each time.
+func (q *queue) isOverloaded(now time.Time) bool {
+	return q.waiting > 0 && (now.Sub(q.since) >= burst || now.Sub(q.shedAt) < burst)
 }

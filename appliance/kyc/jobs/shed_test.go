@@ -2,6 +2,8 @@ package jobs_test
 
 import (
 	"context"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -70,5 +72,47 @@ func TestLastingOverload(t *testing.T) {
 			t.Errorf("%d of a burst after the overload were refused", refused)
 		}
 		time.Sleep(time.Minute)
+	})
+}
+
+// Slow workers have so short a queue that it often empties during an overload. That must not admit a new burst
+// each time.
+func TestOverloadOfSlowWorkers(t *testing.T) {
+	const service, upload = 1200 * time.Millisecond, 200 * time.Millisecond
+	synctest.Test(t, func(t *testing.T) {
+		var mu sync.Mutex
+		added, waits := map[string]time.Time{}, []time.Duration{}
+		work := func(_ context.Context, j jobs.Job) error {
+			mu.Lock()
+			waits = append(waits, time.Since(added[j.Session]))
+			mu.Unlock()
+			time.Sleep(service)
+			return nil
+		}
+		p, err := jobs.New(jobs.Config{Dir: t.TempDir(), Workers: 2, Limit: 64, ShedLoad: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		go p.Run(t.Context(), worker{work: work})
+		random, sent := rand.New(rand.NewPCG(1, 2)), 0
+		for end := time.Now().Add(1000 * service); time.Now().Before(end); sent++ {
+			if _, slow := p.ShouldShed("", false); !slow {
+				j := job(sent)
+				time.AfterFunc(upload, func() {
+					mu.Lock()
+					added[j.Session] = time.Now()
+					mu.Unlock()
+					p.Add(j)
+				})
+			}
+			time.Sleep(time.Duration(random.Int64N(int64(service / 2)))) // twice the capacity
+		}
+		time.Sleep(time.Minute)
+		mu.Lock()
+		defer mu.Unlock()
+		slices.Sort(waits)
+		if p95 := waits[len(waits)*95/100]; p95 > 2*time.Second || len(waits) < 1980 {
+			t.Errorf("%d jobs were done, want about 2000; the p95 of their waits is %v", len(waits), p95)
+		}
 	})
 }
