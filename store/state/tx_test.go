@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -68,4 +69,58 @@ func TestLastSeesPendingWrites(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
+}
+
+// getNearby finds what get finds, whichever way the keys move: past either end, to missing rows, and across the
+// pages that uncommitted deletions have emptied.
+func TestGetNearbyAgreesWithGet(t *testing.T) {
+	const rows = 2000
+	path := filepath.Join(t.TempDir(), "state.db")
+	if err := makeFile(path); err != nil {
+		t.Fatal(err)
+	}
+	db, err := openFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	update := func(do func(r *tableReader) error) {
+		t.Helper()
+		err := db.Update(func(btx *bolt.Tx) error {
+			r, err := newRows(btx)
+			if err != nil {
+				return err
+			}
+			return do(r)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	random := rand.New(rand.NewPCG(1, 2))
+	rowKey := func(n int) []byte { return key("ten_a", uint64Key(uint64(n))) }
+	update(func(r *tableReader) error {
+		for n := 10; n < rows-10; n += 1 + random.IntN(3) {
+			if err := r.buckets[cases].Put(rowKey(n), fmt.Appendf(nil, "%100d", n)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	update(func(r *tableReader) error {
+		for n := rows / 4; n < rows/2; n++ {
+			if err := r.buckets[cases].Delete(rowKey(n)); err != nil {
+				return err
+			}
+		}
+		get, n := r.getNearby(cases), 0
+		for range 20 * rows {
+			previous := n
+			n = (n + rows + []int{0, 1, 1, 2, 5, 30, -1, -30, random.IntN(rows)}[random.IntN(9)]) % rows
+			if got, want := get(rowKey(n)), r.get(cases, rowKey(n)); !bytes.Equal(got, want) {
+				return fmt.Errorf("row %d after row %d is %q, want %q", n, previous, got, want)
+			}
+		}
+		return nil
+	})
 }
