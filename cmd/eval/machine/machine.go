@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/cpu"
 	"golang.org/x/sys/unix"
 
 	"gatehouse/cmd/eval/figure"
@@ -82,12 +83,12 @@ func Confine(n int, f func() error) error {
 	if err := unix.SchedGetaffinity(0, &before); err != nil {
 		return fmt.Errorf("sched_getaffinity: %w", err)
 	}
-	for cpu := 0; cores.Count() < n; cpu++ {
-		if cpu == 64*len(before) {
+	for core := 0; cores.Count() < n; core++ {
+		if core == 64*len(before) {
 			return fmt.Errorf("%d cores are asked for, %d are there", n, before.Count())
 		}
-		if before.IsSet(cpu) {
-			cores.Set(cpu)
+		if before.IsSet(core) {
+			cores.Set(core)
 		}
 	}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(n))
@@ -123,8 +124,19 @@ func pin(cores *unix.CPUSet) error {
 	}
 }
 
-// CPUModel returns the name of the CPU that the figures were measured on.
+// CPUModel returns the name of the CPU that the figures were measured on, with its vector extension. Virtual machines
+// give one name to CPUs that run the models at very different speeds.
 func CPUModel() string {
+	switch {
+	case cpu.X86.HasAVX512:
+		return cpuName() + " (AVX-512)"
+	case cpu.X86.HasAVX2:
+		return cpuName() + " (AVX2)"
+	}
+	return cpuName()
+}
+
+func cpuName() string {
 	b, err := os.ReadFile("/proc/cpuinfo")
 	if err != nil {
 		return "Unknown CPU"
