@@ -93,6 +93,7 @@ func goalNames() map[string]string {
 		"openset_1m_default_fnir_pct": "returning faces missed among a million",
 		"forgeries_accepted":          "altered documents approved",
 		"screening_peps_1m_cpu_s":     "CPU time until a list of a million PEPs is searchable",
+		"challenge_cpu_s":             "CPU time of a challenge with five steps",
 
 		"verification_over_python":                "speed of a verification relative to the Python program",
 		"scaling_2cores":                          "throughput on two cores relative to one",
