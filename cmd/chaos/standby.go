@@ -78,12 +78,16 @@ func standbySection(r *sitetest.Report, seed uint64) []byte {
 	say("\nWritten by `make chaos-standby`; do not edit this section. Measured once, on %s, on %d cores of one machine, which both sites, the "+
 		"archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
 		r.Began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.Sessions, r.Visits, seed)
-	say("Three nodes, a standby and an S3 server with the backup each have their own network namespace. The cluster holds %d generated, decided "+
-		"sessions: %d identity verifications, each with a face and two placeholder files of 64 bytes for its pictures, and %d "+
-		"re-authentications whose selfies were discarded. Once the standby has caught up, a client adds up to "+
+	held := fmt.Sprintf("%d generated, decided identity verifications, each with a face and two placeholder files of 64 bytes for its pictures",
+		r.Sessions/r.Visits)
+	if others := r.Sessions - r.Sessions/r.Visits; others > 0 {
+		held += fmt.Sprintf(", and %d re-authentications whose selfies were discarded", others)
+	}
+	say("Three nodes, a standby and an S3 server with the backup each have their own network namespace. The cluster holds %s. "+
+		"Once the standby has caught up, a client adds up to "+
 		"five sessions a second, each with a real picture. Then the cluster is cut off from the archive and the standby. The client writes for five "+
 		"more seconds, and two administrators confirm that the site is isolated and promote the standby. They are scripted, so the times include "+
-		"no human decision.\n", r.Sessions, r.Sessions/r.Visits, r.Sessions-r.Sessions/r.Visits)
+		"no human decision.\n", held)
 	say("| | measured | goal |\n|---|---:|---:|")
 	say("| RPO: the age of the oldest lost write at the cut | %.1f s | %.0f s |", r.RPO.Seconds(), standbyRPO.Seconds())
 	say("| writes before the cut that were lost | %d of %d | |", r.Lost, r.Writes)

@@ -96,7 +96,7 @@ func thresholdTable(all []*heldOut) figure.Table {
 		Head: []string{"pack", "threshold", "similarity", "published FMR, per 1,000", "FairFace", "London", "LFW", "LFW mated below, %", "London mated below"},
 		Note: fmt.Sprintf("The three columns after the published FMR are measured false matches per 1,000: in FairFace between people of the same "+
 			"group and sex (%d pairs), in the London set between people of the same group and either sex (%d), in LFW between any two people (%d).\n"+
-			"LFW has %d mated pairs, and the London set %d, each from one sitting. A face below the review threshold is rejected as somebody else's.\n"+
+			"LFW has %d mated pairs, and the London set %d, each from one sitting. A face below the review threshold is rejected as another person's.\n"+
 			"FairFace and LFW are halved by a hash of the person. The recognisers' weights, the mirroring and the normalisation were chosen, and "+
 			"the rates calibrated, on one half (`go run ./cmd/eval calibrate`); this table and the next use the other.\n"+
 			"Faces that the product would refuse as small, blurred, dark or bright are left out of FairFace and the London set.",
