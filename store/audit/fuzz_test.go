@@ -23,6 +23,7 @@ func among(err error, sentinels ...error) bool {
 func FuzzDecodeLeaf(f *testing.F) {
 	f.Add(encode(f, small()))
 	f.Add(encode(f, full()))
+	f.Add(bytes.Replace(encode(f, full()), []byte("document.process"), []byte("document.later"), 1))
 	f.Add([]byte(`{"v":1,"v":1}`))
 	f.Add(bytes.Repeat([]byte(`{"data":`), 1000))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -39,7 +40,8 @@ func FuzzDecodeLeaf(f *testing.F) {
 			}
 			return
 		}
-		if !bytes.Equal(encode(t, l), b) || canonical(t, l) != string(b) {
+		// An action of a later release can be read, but not written.
+		if l.Action.Valid() && !bytes.Equal(encode(t, l), b) || canonical(t, l) != string(b) {
 			t.Fatalf("%q is not canonical", b)
 		}
 	})
