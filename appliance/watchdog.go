@@ -36,7 +36,7 @@ func (n *Node) openWatchdog() error {
 	n.uptime = &health.Probe{Up: n.canVerify, Now: n.Now}
 	n.probe = watch.NewDiskProbe(n.Data)
 	n.watchdog = watch.New(watch.Config{
-		Stall: n.Stall, Stalled: n.stallDuration, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
+		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
 		Others: func() int { return len(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.raft.TransferLeadership, Full: n.disk.Full,
 		Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
 	})
@@ -69,7 +69,7 @@ func (n *Node) reachableVoters() []string {
 // pickSuccessor returns a healthy voter that could take over as leader, or "".
 func (n *Node) pickSuccessor() string {
 	for _, id := range n.reachableVoters() {
-		if r, ok := n.members.LastReport(id); ok && !r.Full && !r.Stalled && r.Behind < watch.MaxSkew {
+		if r, ok := n.members.LastReport(id); ok && !r.Full && !r.Stalled && !slices.Contains(r.Alarms, watch.SlowDisk) && r.Behind < watch.MaxSkew {
 			return id
 		}
 	}

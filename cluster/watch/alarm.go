@@ -13,6 +13,7 @@ type Kind string
 // clock comparison, from CompareStateHashes and from the API server.
 const (
 	Stalled             Kind = "disk_stalled"
+	SlowDisk            Kind = "disk_slow"
 	Full                Kind = "disk_full"
 	ClockBehind         Kind = "clock_behind"
 	SnapshotsUnreadable Kind = "snapshots_unreadable"
@@ -71,7 +72,7 @@ func AnomalyKinds() []Kind {
 
 // Kinds returns all kinds of alarm that a node raises about itself.
 func Kinds() []Kind {
-	return []Kind{Stalled, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
+	return []Kind{Stalled, SlowDisk, Full, ClockBehind, SnapshotsUnreadable, LogGrowing, LeaderKept, Skewed, Differs, Undecided,
 		ZoneMajority, SlowLink, HSMFailing,
 		Expiring, Copied, VoteWithheld, BackupLate, BackupNotDrilled, DeviceFailed, ListStale, ListOutdated, ErasureLate, RescreeningPaused,
 		StandbyLate, FenceInvalid,
@@ -94,6 +95,8 @@ func (k Kind) Description() string {
 	switch k {
 	case Stalled:
 		return "The disk of this node does not complete its writes. Nothing was lost, but the node cannot work. If it was the leader, another node takes over."
+	case SlowDisk:
+		return "The disk of this node is so slow that requests wait for seconds. Nothing is lost. Another node takes over leadership if its disk is faster."
 	case Full:
 		return "The disk of this node is nearly full. New evidence is refused here, but verifications that already have theirs continue. Another " +
 			"node takes over leadership if it has enough space."
@@ -205,6 +208,8 @@ func (k Kind) Advice() string {
 	case Stalled:
 		return "Check the storage: the kernel log (dmesg), the array, the hypervisor. If the node has stopped with exit code 11, start it once " +
 			"the disk responds again; nothing else is needed. If it is the only node, wait for the disk and do not stop the node."
+	case SlowDisk:
+		return "Check the storage for other load, an IOPS limit or a degraded array (iostat -x, dmesg). The alarm ends once writes are fast again."
 	case Full:
 		return "Free space on the data disk or enlarge it. The node accepts evidence again by itself once twice the reserve is free. Do not " +
 			"delete anything in the data directory by hand."

@@ -19,7 +19,7 @@ import (
 const (
 	probeEvery = time.Second
 	probeSize  = 512 // the smallest sector that a disk writes atomically
-	probesKept = 100 // samples for the percentiles: the last 100 seconds
+	probesKept = 5   // one or two slow writes do not move the median
 )
 
 // DiskProbe probes the disk with a small synced write each second, because an idle node would otherwise not
@@ -30,7 +30,7 @@ type DiskProbe struct {
 	began  atomic.Int64 // start of the pending write, in ns after origin; 0: none
 
 	mu   sync.Mutex
-	last []time.Duration // oldest first
+	last [probesKept]time.Duration // oldest first
 }
 
 // NewDiskProbe returns a probe for the file system of dir. Run starts it.
@@ -46,17 +46,13 @@ func (d *DiskProbe) StallDuration() time.Duration {
 	return 0
 }
 
-// Latency returns the median and 99th percentile of the last 100 writes, or 0 before the first.
-func (d *DiskProbe) Latency() (p50, p99 time.Duration) {
+// Latency returns the median duration of the last five writes, or 0 before the third. It does not block.
+func (d *DiskProbe) Latency() time.Duration {
 	d.mu.Lock()
-	all := slices.Clone(d.last)
+	all := d.last
 	d.mu.Unlock()
-	if len(all) == 0 {
-		return 0, 0
-	}
-	slices.Sort(all)
-	rank := func(percent int) time.Duration { return all[(len(all)*percent+99)/100-1] }
-	return rank(50), rank(99)
+	slices.Sort(all[:])
+	return all[probesKept/2]
 }
 
 // Run probes until ctx is done, abandoning a write that hangs. If a write fails, it returns an error that
@@ -93,8 +89,8 @@ func (d *DiskProbe) Run(ctx context.Context) error {
 func (d *DiskProbe) recordLatency(took time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.last = append(d.last, took)
-	d.last = d.last[max(0, len(d.last)-probesKept):]
+	copy(d.last[:], d.last[1:])
+	d.last[probesKept-1] = took
 }
 
 // writeLoop performs each requested write. It is the only goroutine that a hung disk blocks.

@@ -31,14 +31,23 @@ func TestProbe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	d, stop, ran := probing(t, dir)
-	testwait.For(t, "a first write", func() bool { _, p99 := d.Latency(); return p99 > 0 })
-	if p50, p99 := d.Latency(); p50 > p99 || p99 > 10*time.Second {
-		t.Errorf("p50 %v, p99 %v", p50, p99)
-	}
+	testwait.For(t, "the first writes", func() bool { return d.Latency() > 0 })
 	stop()
 	must(t, <-ran)
 	if i, err := os.Stat(filepath.Join(dir, "probe")); err != nil || i.Size() != 512 || i.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", i, err)
+	}
+}
+
+// A suspended process or a hypervisor snapshot delays one or two writes, which does not make the disk slow.
+func TestLatencyIgnoresOutliers(t *testing.T) {
+	t.Parallel()
+	d := watch.NewDiskProbe(t.TempDir())
+	for i, step := range []struct{ took, want time.Duration }{{900, 0}, {1, 0}, {800, 1}, {2, 2}, {3, 3}, {700, 3}, {600, 600}, {4, 4}} {
+		d.RecordLatency(step.took)
+		if got := d.Latency(); got != step.want {
+			t.Errorf("after write %d: latency %v, want %v", i+1, got, step.want)
+		}
 	}
 }
 
@@ -57,7 +66,7 @@ func TestProbeOfAFullDisk(t *testing.T) {
 	dir := mounted(t, "-t", "tmpfs", "-o", "size=64k", "none")
 	fill(t, filepath.Join(dir, "all"), 0)
 	d, stop, ran := probing(t, dir)
-	testwait.For(t, "a write that finds no room", func() bool { _, p99 := d.Latency(); return p99 > 0 })
+	testwait.For(t, "writes that find no room", func() bool { return d.Latency() > 0 })
 	stop()
 	must(t, <-ran)
 }
@@ -98,7 +107,7 @@ func TestProbeOfADiskThatHangs(t *testing.T) {
 	}
 	dir := mounted(t, "-o", "loop", image)
 	d, stop, ran := probing(t, dir)
-	testwait.For(t, "a first write", func() bool { _, p99 := d.Latency(); return p99 > 0 })
+	testwait.For(t, "the first writes", func() bool { return d.Latency() > 0 })
 	thaw := frozen(t, dir)
 	n := oneOfThree(true)
 	c := n.config()
@@ -114,11 +123,10 @@ func TestProbeOfADiskThatHangs(t *testing.T) {
 
 	// A probe resumes when its disk recovers.
 	d, stop, ran = probing(t, dir)
-	testwait.For(t, "a first write", func() bool { _, p99 := d.Latency(); return p99 > 0 })
+	testwait.For(t, "the first writes", func() bool { return d.Latency() > 0 })
 	thaw = frozen(t, dir)
 	testwait.For(t, "a stall that is seen", func() bool { return d.StallDuration() > 200*time.Millisecond })
 	thaw()
-	testwait.For(t, "the write's end", func() bool { _, p99 := d.Latency(); return p99 > 200*time.Millisecond })
 	testwait.For(t, "the stall's end", func() bool { return d.StallDuration() <= 200*time.Millisecond })
 	stop()
 	must(t, <-ran)

@@ -6,6 +6,8 @@ func (k Kind) Runbook() string {
 	switch k {
 	case Stalled:
 		return "docs/runbook.md#a-disk-stalls-or-fails"
+	case SlowDisk:
+		return "docs/runbook.md#a-disk-is-slow"
 	case Full:
 		return "docs/runbook.md#a-disk-is-full"
 	case ClockBehind, Skewed:

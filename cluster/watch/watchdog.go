@@ -1,5 +1,5 @@
-// Package watch detects conditions that impair a node without causing an error: a hung or full disk, a slow
-// clock, or a diverged state. On the leader it transfers leadership or exits the process, so that the other
+// Package watch detects conditions that impair a node without causing an error: a hung, slow or full disk, a
+// slow clock, or a diverged state. On the leader it transfers leadership or exits the process, so that the other
 // nodes can continue.
 //
 // It must never stop a node that no other could replace, remove a node from the cluster, or block on what it
@@ -26,6 +26,9 @@ const (
 	transferTimeout = time.Second
 	// maxBehind is how far a leader's clock may lag the state's time. A joining node has the same limit.
 	maxBehind = time.Minute
+	// slowDivisor divides Config.Stall to give the latency above which a disk is slow. A request needs several
+	// synced writes in sequence, so it waits for seconds on a disk that never reaches Config.Stall.
+	slowDivisor = 8
 )
 
 // Config configures a Watchdog. Its functions are called concurrently. Those marked "must not block" must not
@@ -36,6 +39,8 @@ type Config struct {
 	// Stalled returns the duration of the longest pending write, the node's or the probe's. It must not
 	// block.
 	Stalled func() time.Duration
+	// Latency returns the typical duration of the disk's recent writes. It must not block.
+	Latency func() time.Duration
 	// Leading reports whether this node is the leader. It must not block.
 	Leading func() bool
 	// Voters returns the number of voters, including this node. It must not block.
@@ -102,9 +107,17 @@ type healthCheck struct {
 // runHealthChecks runs the checks in sequence. It is separate from watchStalls, because a check may block on
 // a hung disk.
 func (d *Watchdog) runHealthChecks(ctx context.Context) {
-	due := 0
+	due, slow := 0, false
 	all := []*healthCheck{
 		{kind: Full, every: 1, check: func() (string, bool) { return "", d.config.Full() }},
+		{kind: SlowDisk, every: 1, check: func() (string, bool) {
+			latency, limit := d.config.Latency(), d.config.Stall/slowDivisor
+			if slow {
+				limit /= 2 // a latency near the limit must not make the alarm flap
+			}
+			slow = latency > limit
+			return fmt.Sprintf("writes take %v", latency.Round(time.Millisecond)), slow
+		}},
 		{kind: ClockBehind, every: 1, check: func() (string, bool) {
 			behind := d.config.Behind()
 			return fmt.Sprintf("%v behind", behind.Round(time.Second)), behind > maxBehind

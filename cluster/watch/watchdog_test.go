@@ -23,6 +23,7 @@ type node struct {
 	others    int
 	successor string
 	full      bool
+	latency   time.Duration
 	behind    time.Duration
 	listing   error
 	due       uint64
@@ -54,6 +55,7 @@ func (n *node) config() watch.Config {
 			}
 			return time.Since(n.began)
 		},
+		Latency:   func() time.Duration { return get(n, &n.latency) },
 		Leading:   func() bool { return get(n, &n.leads) },
 		Voters:    func() int { return get(n, &n.voters) },
 		Others:    func() int { return get(n, &n.others) },
@@ -278,6 +280,12 @@ func TestNoStall(t *testing.T) {
 func TestALeaderWithAnIllHandsOver(t *testing.T) {
 	for kind, ail := range map[watch.Kind]func(n *node, on bool){
 		watch.Full: func(n *node, on bool) { n.full = on },
+		watch.SlowDisk: func(n *node, on bool) {
+			n.latency = 200 * time.Millisecond // a busy disk
+			if on {
+				n.latency = 600 * time.Millisecond
+			}
+		},
 		watch.ClockBehind: func(n *node, on bool) {
 			n.behind = 60 * time.Second // is not above
 			if on {
@@ -317,6 +325,22 @@ func TestALeaderWithAnIllHandsOver(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSlowDiskAlarmDoesNotFlap(t *testing.T) {
+	n := oneOfThree(false)
+	watched(t, n, func(*watch.Watchdog) {
+		for _, step := range []struct {
+			latency time.Duration
+			want    string
+		}{{500, ""}, {501, "disk_slow"}, {300, "disk_slow"}, {600, "disk_slow"}, {250, "disk_slow -disk_slow"}, {400, "disk_slow -disk_slow"}} {
+			n.set(func() { n.latency = step.latency * time.Millisecond })
+			sleep(2 * time.Second)
+			if got := n.hears(); got != step.want {
+				t.Fatalf("at %d ms: alarms %q, want %q", step.latency, got, step.want)
+			}
+		}
+	})
 }
 
 // A log that is never compacted raises an alarm, but causes no leadership transfer. One slow snapshot raises
