@@ -156,7 +156,7 @@ func TestReplacedStateIsIndexedAgain(t *testing.T) {
 
 // FuzzQuery checks that a customer is found by whatever reference they have.
 func FuzzQuery(f *testing.F) {
-	for _, s := range []string{"K-1017", "12 Aug 1974", "Müller & Söhne", "a\nb sub_1 ", "王", "\xff"} {
+	for _, s := range []string{"K-1017", "12 Aug 1974", "Müller & Söhne", "a\nb sub_1 ", "王", "\xff", "\x00 Aug 19 1944"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -166,7 +166,7 @@ func FuzzQuery(f *testing.F) {
 		x.put("sub_1", w)
 		readings, err := parseQuery(text)
 		found := slices.ContainsFunc(readings, func(q query) bool { _, n := x.search(q, 1); return n == 1 })
-		if date, _ := parseDate(strings.Fields(text)); err == nil && fold(text) != "" && date.whole == nil && !found {
+		if err == nil && fold(text) != "" && !found {
 			t.Errorf("%q does not find itself in %q", text, w)
 		}
 		if x.put("sub_1", nil); x.size != 0 {

@@ -76,7 +76,7 @@ func parseQuery(text string) ([]query, error) {
 	if len(q) == 0 {
 		return nil, nil
 	}
-	if joined := fold(text); len(q) > 1 && joined != "" {
+	if joined := fold(text); (len(q) > 1 || len(strings.Fields(text)) > 1) && joined != "" {
 		var t term
 		t.addPrefix(joined)
 		return []query{q, {t}}, nil
