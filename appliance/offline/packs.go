@@ -23,7 +23,7 @@ func (o *openedBackup) restorePacks(ctx context.Context, dir string, m *command.
 	if len(state.PackBlobs(m)) == 0 {
 		return nil, nil
 	}
-	blobs, err := blob.Open(dir, blob.Config{ReserveBytes: 1})
+	blobs, err := blob.Open(dir, blob.Config{})
 	if err != nil {
 		return nil, err
 	}

@@ -88,7 +88,7 @@ func OpenStandby(ctx context.Context, c StandbyConfig) (_ *Standby, err error) {
 	if s.backup, err = s.source.open(s.file, &s.StandbyConfig); err != nil {
 		return nil, err
 	}
-	if s.blobs, err = blob.Open(s.Data, blob.Config{ReserveBytes: max(1, c.Reserve)}); err != nil {
+	if s.blobs, err = blob.Open(s.Data, blob.Config{ReserveBytes: c.Reserve}); err != nil {
 		return nil, err
 	}
 	if _, err := s.blobs.Clean(); err != nil {

@@ -312,9 +312,12 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 func TestFull(t *testing.T) {
 	key, h := alice()
 	free := uint64(2<<30 - 1)
-	s, _ := empty(t, blob.Config{Free: func(string) (uint64, uint64, error) { return free, 1 << 40, nil }})
+	report := func(string) (uint64, uint64, error) { return free, 1 << 40, nil }
+	s, _ := empty(t, blob.Config{Free: report})
+	put(t, s, []byte("x")) // a scratch store, such as a drill's, has no reserve
+	s, _ = empty(t, blob.Config{ReserveBytes: 2 << 30, Free: report})
 	if _, err := s.Put(context.Background(), key, h, strings.NewReader("x"), 9); !errors.Is(err, blob.ErrFull) {
-		t.Errorf("below the default reserve: %v", err)
+		t.Errorf("below the reserve: %v", err)
 	}
 	free++
 	put(t, s, []byte("x"))

@@ -14,15 +14,11 @@ import (
 	"gatehouse/store/disk"
 )
 
-// defaultReserve is the space kept free for the Raft log and the audit log. 64 uploads can write 1 GiB
-// between two free-space checks, which leaves another 1 GiB.
-const defaultReserve = 2 << 30
-
-// Config configures a Store. The zero value is suitable for a node.
+// Config configures a Store.
 type Config struct {
 	Rand io.Reader                                         // source of salts; crypto/rand if nil
 	Free func(path string) (free, total uint64, err error) // disk.FreeSpace if nil
-	// ReserveBytes is the free space below which Put fails. 0 means 2 GiB.
+	// ReserveBytes is the free space below which Put fails, so that the Raft log and the audit log can still grow.
 	ReserveBytes uint64
 }
 
@@ -62,9 +58,6 @@ func Open(dir string, c Config) (*Store, error) {
 	}
 	if c.Free == nil {
 		c.Free = disk.FreeSpace
-	}
-	if c.ReserveBytes == 0 {
-		c.ReserveBytes = defaultReserve
 	}
 	blobs := filepath.Join(dir, "blobs")
 	s := &Store{

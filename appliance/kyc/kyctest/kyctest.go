@@ -63,7 +63,7 @@ func NewAt(t testing.TB, version uint32) *Cluster {
 	s.State, err = state.Open(filepath.Join(c.Dir, "state.db"), true)
 	c.must(err)
 	t.Cleanup(func() { s.State.Close() })
-	s.Blobs, err = blob.Open(c.Dir, blob.Config{ReserveBytes: 1})
+	s.Blobs, err = blob.Open(c.Dir, blob.Config{})
 	c.must(err)
 	s.Copies = replica.New(replica.Config{Blobs: s.Blobs, Peers: noPeers{}, Log: s.Log,
 		WalkReferenced: func(context.Context, func(string) error) error { return nil }})

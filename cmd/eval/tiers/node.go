@@ -100,7 +100,7 @@ func newNode(ctx context.Context, dir string) (_ *node, err error) {
 	if n.key, err = ring.Tenant(n.caller.Tenant, wrapped); err != nil {
 		return nil, err
 	}
-	if n.blobs, err = blob.Open(at("node"), blob.Config{ReserveBytes: 1}); err != nil {
+	if n.blobs, err = blob.Open(at("node"), blob.Config{}); err != nil {
 		return nil, err
 	}
 	if n.state, err = state.Open(at("node/state.db"), true); err != nil {
