@@ -37,7 +37,7 @@ func (n *Node) openWatchdog() error {
 	n.probe = watch.NewDiskProbe(n.Data)
 	n.watchdog = watch.New(watch.Config{
 		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
-		Others: func() int { return len(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.raft.TransferLeadership, Full: n.disk.Full,
+		Others: func() int { return len(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.transferLeadership, Full: n.disk.Full,
 		Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
 	})
 	return n.checkQuarantine()
@@ -69,11 +69,18 @@ func (n *Node) reachableVoters() []string {
 // pickSuccessor returns a healthy voter that could take over as leader, or "".
 func (n *Node) pickSuccessor() string {
 	for _, id := range n.reachableVoters() {
-		if r, ok := n.members.LastReport(id); ok && !r.Full && !r.Stalled && !slices.Contains(r.Alarms, watch.SlowDisk) && r.Behind < watch.MaxSkew {
+		if r, ok := n.members.LastReport(id); ok && !r.Full && !r.Stalled && r.Behind < watch.MaxSkew &&
+			!slices.ContainsFunc(r.Alarms, watch.Kind.DisqualifiesLeader) {
 			return id
 		}
 	}
 	return ""
+}
+
+// transferLeadership logs the watchdog's transfers, which would otherwise look like unexplained elections.
+func (n *Node) transferLeadership(ctx context.Context, to string) error {
+	go n.Log.Warn("transferring leadership because of an alarm", "to", to) // the log may be on the disk that hangs
+	return n.raft.TransferLeadership(ctx, to)
 }
 
 // clockLag returns how far this node's clock is behind the state's.

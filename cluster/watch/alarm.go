@@ -82,6 +82,11 @@ func Kinds() []Kind {
 		TrustUnreadable}
 }
 
+// DisqualifiesLeader reports whether a node with this alarm must neither keep nor take over leadership.
+func (k Kind) DisqualifiesLeader() bool {
+	return k == Stalled || k == SlowDisk || k == Full || k == ClockBehind || k == SnapshotsUnreadable
+}
+
 // Alarm reports that an alarm was raised or cleared.
 type Alarm struct {
 	Kind   Kind
@@ -96,7 +101,7 @@ func (k Kind) Description() string {
 	case Stalled:
 		return "The disk of this node does not complete its writes. Nothing was lost, but the node cannot work. If it was the leader, another node takes over."
 	case SlowDisk:
-		return "The disk of this node is so slow that requests wait for seconds. Nothing is lost. Another node takes over leadership if its disk is faster."
+		return "The disk of this node is so slow that requests wait for seconds. Nothing is lost. If it is the leader, a node with a faster disk takes over."
 	case Full:
 		return "The disk of this node is nearly full. New evidence is refused here, but verifications that already have theirs continue. Another " +
 			"node takes over leadership if it has enough space."
@@ -108,8 +113,8 @@ func (k Kind) Description() string {
 	case LogGrowing:
 		return "This node takes no snapshots, so its log is never truncated and will fill the disk. Nothing else is wrong until the disk is full."
 	case LeaderKept:
-		return "This node should not be the leader because of another alarm, but no other node can take over. The cluster still works, but cannot " +
-			"survive another failure."
+		return "This node should not be the leader because of another alarm, but no other node is healthy, or the transfer keeps failing. " +
+			"The cluster still works, but may not survive another failure."
 	case Skewed:
 		return "The clocks of two nodes differ by more than two seconds. This causes no problem yet. At a minute, a node may not lead and " +
 			"certificates may be refused."
@@ -209,7 +214,7 @@ func (k Kind) Advice() string {
 		return "Check the storage: the kernel log (dmesg), the array, the hypervisor. If the node has stopped with exit code 11, start it once " +
 			"the disk responds again; nothing else is needed. If it is the only node, wait for the disk and do not stop the node."
 	case SlowDisk:
-		return "Check the storage for other load, an IOPS limit or a degraded array (iostat -x, dmesg). The alarm ends once writes are fast again."
+		return "Check the storage for other load, an IOPS limit or a degraded array (iostat -x, dmesg). The alarm ends after 30 s of fast writes."
 	case Full:
 		return "Free space on the data disk or enlarge it. The node accepts evidence again by itself once twice the reserve is free. Do not " +
 			"delete anything in the data directory by hand."

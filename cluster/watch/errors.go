@@ -1,7 +1,6 @@
 package watch
 
 import (
-	"errors"
 	"fmt"
 
 	"gatehouse/cluster"
@@ -13,6 +12,4 @@ var (
 	ErrStalled = fmt.Errorf("%w: a write has stalled", cluster.ErrDisk)
 	// ErrDiffers reports that this node's state differs from the majority's, so it must stop: exit code 12.
 	ErrDiffers = fmt.Errorf("%w: this node's state differs from the majority's", cluster.ErrHistory)
-
-	errNoSuccessor = errors.New("no other node is reachable and healthy")
 )

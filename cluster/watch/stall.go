@@ -65,7 +65,7 @@ func (d *Watchdog) watchStalls(ctx context.Context) {
 			if !d.config.Leading() || d.config.Stalled() < d.config.Stall || ctx.Err() != nil {
 				continue
 			}
-			d.config.Fatal(fmt.Errorf("%w: for %v, and no other node takes over: %v", ErrStalled, seen.Round(time.Millisecond), err))
+			d.config.Fatal(fmt.Errorf("%w: for %v, and the leadership transfer failed: %v", ErrStalled, seen.Round(time.Millisecond), err))
 			return
 		}
 		d.config.Fatal(fmt.Errorf("%w: for %v", ErrStalled, seen.Round(time.Millisecond)))

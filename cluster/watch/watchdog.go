@@ -22,6 +22,8 @@ const (
 	// minTransferInterval limits transfers for a persistent cause, so that two nodes with the same problem do
 	// not pass leadership back and forth.
 	minTransferInterval = time.Minute
+	// transferRetryInterval is the pause after a failed transfer. Raft rejects writes during each attempt.
+	transferRetryInterval = 5 * time.Second
 	// transferTimeout limits a leadership transfer, which is decided within an election timeout (750 ms).
 	transferTimeout = time.Second
 	// maxBehind is how far a leader's clock may lag the state's time. A joining node has the same limit.
@@ -29,6 +31,9 @@ const (
 	// slowDivisor divides Config.Stall to give the latency above which a disk is slow. A request needs several
 	// synced writes in sequence, so it waits for seconds on a disk that never reaches Config.Stall.
 	slowDivisor = 8
+	// fastChecks is the number of consecutive checks with fast writes that end SlowDisk. A throttled disk
+	// completes bursts of writes quickly.
+	fastChecks = 30
 )
 
 // Config configures a Watchdog. Its functions are called concurrently. Those marked "must not block" must not
@@ -95,28 +100,29 @@ func (d *Watchdog) Alarms() []Alarm { return d.alarms.listActive() }
 // SetAlarm raises or clears an alarm, and reports a change to OnAlarm. It does not block.
 func (d *Watchdog) SetAlarm(k Kind, on bool, detail string) { d.alarms.set(k, on, detail) }
 
-// healthCheck detects a condition that raises an alarm and usually disqualifies a leader.
+// healthCheck detects a condition that raises an alarm.
 type healthCheck struct {
-	kind      Kind
-	alarmOnly bool // the node may keep leading; a transfer would not help
-	every     int  // interval, in multiples of checkInterval
-	check     func() (detail string, ails bool)
-	failing   bool
+	kind    Kind
+	every   int // interval, in multiples of checkInterval
+	check   func() (detail string, ails bool)
+	failing bool
 }
 
 // runHealthChecks runs the checks in sequence. It is separate from watchStalls, because a check may block on
 // a hung disk.
 func (d *Watchdog) runHealthChecks(ctx context.Context) {
-	due, slow := 0, false
+	due, fast := 0, fastChecks
 	all := []*healthCheck{
 		{kind: Full, every: 1, check: func() (string, bool) { return "", d.config.Full() }},
 		{kind: SlowDisk, every: 1, check: func() (string, bool) {
 			latency, limit := d.config.Latency(), d.config.Stall/slowDivisor
-			if slow {
+			if fast < fastChecks {
 				limit /= 2 // a latency near the limit must not make the alarm flap
 			}
-			slow = latency > limit
-			return fmt.Sprintf("writes take %v", latency.Round(time.Millisecond)), slow
+			if fast++; latency > limit {
+				fast = 0
+			}
+			return fmt.Sprintf("writes take %v", latency.Round(time.Millisecond)), fast < fastChecks
 		}},
 		{kind: ClockBehind, every: 1, check: func() (string, bool) {
 			behind := d.config.Behind()
@@ -126,7 +132,7 @@ func (d *Watchdog) runHealthChecks(ctx context.Context) {
 			err := d.config.Snapshots()
 			return fmt.Sprint(err), err != nil
 		}},
-		{kind: LogGrowing, alarmOnly: true, every: listEvery, check: func() (string, bool) {
+		{kind: LogGrowing, every: listEvery, check: func() (string, bool) {
 			entries, oldest := d.config.Due()
 			if due++; entries == 0 {
 				due = 0
@@ -137,7 +143,7 @@ func (d *Watchdog) runHealthChecks(ctx context.Context) {
 	}
 	tick := time.NewTicker(checkInterval)
 	defer tick.Stop()
-	handed := time.Now().Add(-minTransferInterval)
+	var attempts transferAttempts
 	for n := 0; ; n++ {
 		var why *healthCheck
 		for _, i := range all {
@@ -146,17 +152,15 @@ func (d *Watchdog) runHealthChecks(ctx context.Context) {
 				detail, i.failing = i.check()
 				d.SetAlarm(i.kind, i.failing, detail)
 			}
-			if i.failing && !i.alarmOnly && why == nil {
+			if i.failing && i.kind.DisqualifiesLeader() && why == nil {
 				why = i
 			}
 		}
-		switch {
-		case why == nil || !d.config.Leading() || d.config.Voters() < 2:
+		if why == nil || !d.config.Leading() || d.config.Voters() < 2 {
+			attempts.failed = false
 			d.SetAlarm(LeaderKept, false, "")
-		case time.Since(handed) >= minTransferInterval:
-			handed = time.Now()
-			err := d.transferToSuccessor(ctx)
-			d.SetAlarm(LeaderKept, err != nil && d.config.Leading() && ctx.Err() == nil, fmt.Sprintf("%s: %v", why.kind, err))
+		} else if !time.Now().Before(attempts.next) {
+			d.stepDown(ctx, why.kind, &attempts)
 		}
 		select {
 		case <-ctx.Done():
@@ -166,13 +170,27 @@ func (d *Watchdog) runHealthChecks(ctx context.Context) {
 	}
 }
 
-// transferToSuccessor transfers leadership to a healthy node.
-func (d *Watchdog) transferToSuccessor(ctx context.Context) error {
+// transferAttempts paces the transfers for a persistent cause.
+type transferAttempts struct {
+	next   time.Time // earliest time of the next attempt
+	failed bool      // the last attempt failed
+}
+
+// stepDown transfers leadership to a healthy node. It raises LeaderKept if there is none, or after the second failure
+// in a row: a transfer from a slow disk often completes after its timeout.
+func (d *Watchdog) stepDown(ctx context.Context, cause Kind, attempts *transferAttempts) {
 	successor := d.config.Successor()
 	if successor == "" {
-		return errNoSuccessor
+		d.SetAlarm(LeaderKept, true, fmt.Sprintf("%s: no other node is reachable and healthy", cause))
+		return
 	}
-	return d.transfer(ctx, successor)
+	err := d.transfer(ctx, successor)
+	failed, pause := err != nil && d.config.Leading() && ctx.Err() == nil, minTransferInterval
+	if failed {
+		pause = transferRetryInterval
+	}
+	d.SetAlarm(LeaderKept, failed && attempts.failed, fmt.Sprintf("%s: the leadership transfer failed: %v", cause, err))
+	*attempts = transferAttempts{next: time.Now().Add(pause), failed: failed}
 }
 
 // transfer calls Transfer, and returns within transferTimeout even if that hangs.

@@ -318,7 +318,7 @@ func TestALeaderWithAnIllHandsOver(t *testing.T) {
 					t.Errorf("handed over at %v", n.handed)
 				}
 				n.set(func() { ail(n, false) })
-				sleep(11 * time.Second)
+				sleep(31 * time.Second)
 				if n.hears() != fmt.Sprintf("%s -%s", kind, kind) || len(n.fatal) != 0 {
 					t.Errorf("told %q, fatal %v", n.hears(), n.fatal)
 				}
@@ -331,11 +331,12 @@ func TestSlowDiskAlarmDoesNotFlap(t *testing.T) {
 	n := oneOfThree(false)
 	watched(t, n, func(*watch.Watchdog) {
 		for _, step := range []struct {
-			latency time.Duration
-			want    string
-		}{{500, ""}, {501, "disk_slow"}, {300, "disk_slow"}, {600, "disk_slow"}, {250, "disk_slow -disk_slow"}, {400, "disk_slow -disk_slow"}} {
+			latency, seconds time.Duration
+			want             string
+		}{{500, 2, ""}, {501, 2, "disk_slow"}, {300, 60, "disk_slow"}, {1, 25, "disk_slow"}, {600, 2, "disk_slow"}, {1, 25, "disk_slow"},
+			{250, 6, "disk_slow -disk_slow"}, {400, 60, "disk_slow -disk_slow"}} {
 			n.set(func() { n.latency = step.latency * time.Millisecond })
-			sleep(2 * time.Second)
+			sleep(step.seconds * time.Second)
 			if got := n.hears(); got != step.want {
 				t.Fatalf("at %d ms: alarms %q, want %q", step.latency, got, step.want)
 			}
@@ -404,9 +405,25 @@ func TestALeaderThatMustStay(t *testing.T) {
 			t.Errorf("%q", n.told[0].Detail)
 		}
 		n.set(func() { n.successor = "nod_c" })
-		sleep(time.Minute)
+		sleep(2 * time.Second)
 		if !slices.Equal(n.to, []string{"nod_c"}) || n.hears() != "clock_behind leader_kept -leader_kept" {
 			t.Errorf("handed over to %v, told %q", n.to, n.hears())
+		}
+	})
+}
+
+func TestFailedTransferIsRetried(t *testing.T) {
+	n := oneOfThree(true)
+	n.full = true
+	n.transfer = func(ctx context.Context, _ string) error { <-ctx.Done(); return ctx.Err() }
+	watched(t, n, func(d *watch.Watchdog) {
+		sleep(5 * time.Second)
+		if n.hears() != "disk_full" || len(n.handed) != 1 {
+			t.Fatalf("after one failure: alarms %q, transfers at %v", n.hears(), n.handed)
+		}
+		sleep(5 * time.Second)
+		if n.hears() != "disk_full leader_kept" || len(n.handed) != 2 || !strings.Contains(d.Alarms()[1].Detail, "transfer failed") {
+			t.Errorf("after two failures: alarms %v, transfers at %v", d.Alarms(), n.handed)
 		}
 	})
 }

@@ -375,7 +375,7 @@ var actionDescriptions = []actionDescription{
 	{action: NodeSkew, text: "the clocks of nodes differ more than allowed"},
 	{action: NodeStart, text: "a node started"},
 	{action: NodeStop, text: "a node stopped"},
-	{action: NodeTransfer, text: "leadership was handed to another node"},
+	{action: NodeTransfer, text: "an administrator transferred leadership to another node"},
 	{action: NodeWritable, text: "a node accepts evidence again"},
 	{action: RetentionDelete, text: "data was deleted at the end of its retention period"},
 	{action: RetentionHoldClear, text: "a legal hold was lifted"},

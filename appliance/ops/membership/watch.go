@@ -143,11 +143,12 @@ func (s *Service) pollPeers(ctx context.Context) {
 	for _, node := range s.Directory.Others(s.Node) {
 		all.Go(func() {
 			r, err := s.fetchReport(ctx, node)
+			received := s.Now() // read before any disk access, whose duration would look like clock skew
 			if err == nil && r.Directory != nil {
 				err = s.Directory.Set(r.Directory.Index, r.Directory.Members, r.Directory.Authorities)
 				r.Directory = nil
 			}
-			s.recordPoll(node, r, err)
+			s.recordPoll(node, r, received, err)
 		})
 	}
 	all.Wait()
@@ -169,9 +170,16 @@ func (s *Service) fetchReport(ctx context.Context, node string) (*Report, error)
 	return out, json.NewDecoder(io.LimitReader(answer.Body, maxReport)).Decode(out)
 }
 
-func (s *Service) recordPoll(node string, r *Report, err error) {
+// isCaughtUp reports whether a member has the recent entries and all pictures. After a restore, all nodes fetch their
+// pictures from the backup, which can take days; promotion does not wait for that. Local is called only if needed,
+// because it waits for a slow disk.
+func (s *Service) isCaughtUp(r *Report) bool {
 	index, _ := s.State.Applied()
-	own := s.Local().Missing
+	return r.Applied+maxCaughtUpLag >= index && (r.Missing == 0 || s.Local().Missing > maxCaughtUpLag)
+}
+
+func (s *Service) recordPoll(node string, r *Report, received time.Time, err error) {
+	caughtUp := err == nil && s.isCaughtUp(r)
 	s.watch.mu.Lock()
 	defer s.watch.mu.Unlock()
 	o := s.watch.peers[node]
@@ -192,15 +200,13 @@ func (s *Service) recordPoll(node string, r *Report, err error) {
 	if before >= downAfterPolls {
 		s.Log.Info("a node answers", "node", node, "name", s.Directory.Name(node))
 	}
-	o.report, o.at, o.missed, o.assignedUntil = *r, s.Now(), 0, time.Time{}
+	o.report, o.at, o.missed, o.assignedUntil = *r, received, 0, time.Time{}
 	if r.Sealed || r.Workers == 0 {
 		o.idle++
 	} else {
 		o.idle = 0
 	}
-	// After a restore, all nodes fetch their pictures from the backup, which can take days. Promotion does
-	// not wait for that.
-	if r.Applied+maxCaughtUpLag >= index && (r.Missing == 0 || own > maxCaughtUpLag) {
+	if caughtUp {
 		o.caughtUp++
 	} else {
 		o.caughtUp = 0

@@ -192,7 +192,8 @@ func (r *runFlags) define(fs *flag.FlagSet) {
 	fs.IntVar(&r.days, "applicant-days", 30, "keep the face of a person who was not approved for `N` days")
 	fs.IntVar(&r.config.Attempts.Documents, "applicant-documents", 3,
 		"send a session to review when the same face is used with its `N`th document within --applicant-days")
-	fs.DurationVar(&r.config.Stall, "stall", 0, "if a disk write takes longer than this `TIME`, give up leadership or exit with code 11 (default 4s)")
+	fs.DurationVar(&r.config.Stall, "stall", 0,
+		"if a disk write takes longer than this `TIME`, give up leadership or exit with code 11; an eighth of it raises disk_slow (default 4s)")
 	fs.Uint64Var(&r.reserve, "reserve", 1024, "refuse new evidence when less than this many `MiB` of disk space are free")
 	fs.Var(&validatedFlag{many: true, check: func(s string) error {
 		r.config.Forward = append(r.config.Forward, s)
