@@ -1,6 +1,7 @@
 package appliance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,8 +38,8 @@ func (n *Node) openWatchdog() error {
 	n.probe = watch.NewDiskProbe(n.Data)
 	n.watchdog = watch.New(watch.Config{
 		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
-		Others: func() int { return len(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.transferLeadership, Full: n.disk.Full,
-		Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
+		Others: func() int { return n.members.CountFastDisks(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.transferLeadership,
+		Full: n.disk.Full, Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
 	})
 	return n.checkQuarantine()
 }
@@ -79,8 +80,12 @@ func (n *Node) pickSuccessor() string {
 
 // transferLeadership logs the watchdog's transfers, which would otherwise look like unexplained elections.
 func (n *Node) transferLeadership(ctx context.Context, to string) error {
-	go n.Log.Warn("transferring leadership because of an alarm", "to", to) // the log may be on the disk that hangs
-	return n.raft.TransferLeadership(ctx, to)
+	go n.Log.Warn("transferring leadership because of an alarm", "to", cmp.Or(to, "any voter")) // the log may be on the disk that hangs
+	err := n.raft.TransferLeadership(ctx, to)
+	if err != nil {
+		go n.Log.Warn("the leadership transfer has not completed", "error", err)
+	}
+	return err
 }
 
 // clockLag returns how far this node's clock is behind the state's.

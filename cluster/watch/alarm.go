@@ -99,7 +99,8 @@ type Alarm struct {
 func (k Kind) Description() string {
 	switch k {
 	case Stalled:
-		return "The disk of this node does not complete its writes. Nothing was lost, but the node cannot work. If it was the leader, another node takes over."
+		return "A write to this node's disk has been pending for seconds. Nothing was lost, but the node cannot work until it completes. If it is " +
+			"the leader, a node with a working disk takes over."
 	case SlowDisk:
 		return "The disk of this node is so slow that requests wait for seconds. Nothing is lost. If it is the leader, a node with a faster disk takes over."
 	case Full:

@@ -27,9 +27,10 @@ const (
 // because a disk that recovers within half a minute costs less than a restart, and because losing a second
 // node costs the quorum.
 //
-// A leader gets the same grace period if no other voter is known to respond, since none could take over. It
-// still exits eventually: its heartbeats would keep returning nodes from an election, and its knowledge of
-// them may be blocked by the same disk.
+// A leader gets the same grace period if no other voter is known to respond from a fast disk: none could take
+// over, or, on storage that is slow for all, the election would take longer than the stall. It still exits
+// eventually: its heartbeats would keep returning nodes from an election, and its knowledge of them may be
+// blocked by the same disk.
 //
 // A sole voter never exits. No node can take over, a restart would hang on the same disk, and its work
 // resumes when the disk does.

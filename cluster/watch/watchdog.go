@@ -50,7 +50,8 @@ type Config struct {
 	Leading func() bool
 	// Voters returns the number of voters, including this node. It must not block.
 	Voters func() int
-	// Others returns the number of other voters that respond. It must not block.
+	// Others returns the number of other voters that respond and whose disk is neither slow nor stalled. It must
+	// not block.
 	Others func() int
 	// Successor returns a voter that is reachable, caught up, and free of the conditions that make a node
 	// give up leadership, or "" if there is none. It must not block.

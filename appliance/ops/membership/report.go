@@ -118,6 +118,16 @@ func (s *Service) MaxClockSkew() (most time.Duration) {
 	return most
 }
 
+// CountFastDisks counts the nodes that are up and report neither a slow nor a stalled disk.
+func (s *Service) CountFastDisks(nodes []string) (count int) {
+	for _, node := range nodes {
+		if r, up := s.LastReport(node); up && !r.Stalled && !slices.Contains(r.Alarms, alarm.SlowDisk) {
+			count++
+		}
+	}
+	return count
+}
+
 func (s *Service) buildReport() Report {
 	r := s.Local()
 	status := s.Raft.Status()

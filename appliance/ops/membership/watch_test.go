@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/proposal"
+	alarm "gatehouse/cluster/watch"
 	"gatehouse/store/state"
 )
 
@@ -26,6 +27,23 @@ func TestSlowDiskCausesNoClockSkew(t *testing.T) {
 		s.recordPoll("b", &Report{Clock: now, Missing: missing}, now, nil)
 		if r, up := s.LastReport("b"); !up || r.Behind != 0 || waits != missing {
 			t.Errorf("with %d pictures missing: up %v, %v behind, %d waits for the disk", missing, up, r.Behind, waits)
+		}
+	}
+}
+
+// A stalled leader waits for its disk if the others' are slow too, but not if they are only full.
+func TestCountFastDisks(t *testing.T) {
+	s, at := New(Config{}), time.Unix(1, 0)
+	s.watch.peers = map[string]*peerState{
+		"healthy": {at: at},
+		"full":    {at: at, report: Report{Full: true, Alarms: []alarm.Kind{alarm.Full}}},
+		"slow":    {at: at, report: Report{Alarms: []alarm.Kind{alarm.SlowDisk}}},
+		"stalled": {at: at, report: Report{Stalled: true}},
+		"down":    {at: at, missed: downAfterPolls},
+	}
+	for node, want := range map[string]int{"healthy": 1, "full": 1, "slow": 0, "stalled": 0, "down": 0, "unknown": 0} {
+		if got := s.CountFastDisks([]string{node}); got != want {
+			t.Errorf("%s counts as %d, want %d", node, got, want)
 		}
 	}
 }
