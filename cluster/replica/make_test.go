@@ -72,7 +72,7 @@ func buildWith(t testing.TB, n int, rate int64, change func(replica.Limits)) *cl
 		m := &node{id: string(rune('A' + i)), dir: t.TempDir(), end: make(chan struct{})}
 		m.free.Store(plenty)
 		var err error
-		m.blobs, err = blob.Open(m.dir, blob.Config{Free: func(string) (uint64, uint64, error) {
+		m.blobs, err = blob.Open(m.dir, blob.Config{ReserveBytes: 2 << 30, Free: func(string) (uint64, uint64, error) {
 			return m.free.Load(), plenty, nil
 		}})
 		if err != nil {
