@@ -319,7 +319,7 @@ chaos-backup: assets
 
 # Runs all cases of the tests that 'make test' only samples (enginetest.Sweep).
 chaos-sweeps: assets
-	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run '^(TestReadsHundredSpecimens|TestCutOffOnTheRight|TestTwoHundredEngines|TestManyVerifications|TestVerificationsLeakNothing|TestCopies|TestHiddenCharacters)$$' ./engine ./engine/document ./appliance/kyc/measurement
+	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run '^(TestReadsHundredSpecimens|TestCutOffOnTheRight|TestTwoHundredEngines|TestManyVerifications|TestVerificationsLeakNothing|TestCopies|TestHiddenCharacters|TestUpsideDown)$$' ./engine ./engine/document ./appliance/kyc/measurement
 	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run TestPageAgreesWithCommand ./cmd/gatehouse/internal/audit
 
 # Takes a simulated customer through the capture page in Chromium and Firefox, at desktop and phone

@@ -20,6 +20,7 @@ const (
 	minGreedy      = 24   // minimum characters in the longest line of an MRZ
 	minConfidence  = 0.35 // minimum confidence of that line
 	enoughToOrient = 0.75 // confidence × min(length, minGreedy)/minGreedy that decides the orientation
+	surelyUpright  = 0.95 // the same measure, above which lines that gave no MRZ are not tried upside down
 	agreeScore     = -0.02
 	lengthSlack    = 0.2 // tolerance for the greedy reading, as a fraction of the format's length
 	lengthSlackMin = 4
@@ -180,15 +181,27 @@ func (s *mrzSearch) tryStacks(ctx context.Context, boxes []box) (done bool, err 
 	return false, nil
 }
 
-// tryStack reads one stack with each crop. done ends the whole search.
+// tryStack reads one stack in its likely orientation. done ends the whole search.
 func (s *mrzSearch) tryStack(ctx context.Context, lines []box) (done bool, err error) {
 	if done, err := s.tryMRZModel(ctx, lines); err != nil || done {
 		return true, err
 	}
-	flipped, err := s.isUpsideDown(ctx, lines)
+	flipped, err := s.isUpsideDown(ctx, lines, enoughToOrient)
 	if err != nil {
 		return false, err
 	}
+	if done, err := s.tryCrops(ctx, lines, flipped); err != nil || done || flipped || s.best != nil && s.best.isPlausible() {
+		return done, err
+	}
+	// Upside down, many digits look like other digits, so a fair reading does not prove the orientation.
+	if flipped, err = s.isUpsideDown(ctx, lines, surelyUpright); err != nil || !flipped {
+		return false, err
+	}
+	return s.tryCrops(ctx, lines, true)
+}
+
+// tryCrops reads one stack with each crop. done ends the whole search.
+func (s *mrzSearch) tryCrops(ctx context.Context, lines []box, flipped bool) (done bool, err error) {
 	var joint *candidate
 	for i, c := range s.crops {
 		c.flipped = flipped
@@ -235,7 +248,7 @@ func (s *mrzSearch) tryMRZModel(ctx context.Context, lines []box) (done bool, er
 	}
 	s.model = s.r.mrzModel
 	defer func() { s.model = s.r.text }()
-	flipped, err := s.isUpsideDown(ctx, lines)
+	flipped, err := s.isUpsideDown(ctx, lines, enoughToOrient)
 	if err != nil {
 		return false, err
 	}
@@ -267,8 +280,8 @@ func longestLine(lines []box) box {
 }
 
 // isUpsideDown reports whether lines are upside down. It reads the longest line, which is needed anyway, and
-// also reads it rotated if the result is poor.
-func (s *mrzSearch) isUpsideDown(ctx context.Context, lines []box) (bool, error) {
+// also reads it rotated unless the quality of the result exceeds enough.
+func (s *mrzSearch) isUpsideDown(ctx context.Context, lines []box, enough float64) (bool, error) {
 	var quality [2]float64
 	for i, flipped := range []bool{false, true} {
 		e, err := s.emissions(ctx, longestLine(lines), crop{flipped: flipped, stretch: 1})
@@ -277,7 +290,7 @@ func (s *mrzSearch) isUpsideDown(ctx context.Context, lines []box) (bool, error)
 		}
 		text, confidence := e.decodeGreedy()
 		quality[i] = confidence * min(float64(len(text)), minGreedy) / minGreedy
-		if i == 0 && quality[0] > enoughToOrient {
+		if i == 0 && quality[0] > enough {
 			return false, nil
 		}
 	}

@@ -67,7 +67,7 @@ func (r *Reader) countOtherMRZs(ctx context.Context, o *detections, found *candi
 			if tried++; tried > maxOtherMRZs {
 				return len(others) - 1, nil
 			}
-			flipped, err := s.isUpsideDown(ctx, lines)
+			flipped, err := s.isUpsideDown(ctx, lines, enoughToOrient)
 			if err != nil {
 				return 0, err
 			}
