@@ -418,12 +418,12 @@ func TestFailedTransferIsRetried(t *testing.T) {
 	n.transfer = func(ctx context.Context, _ string) error { <-ctx.Done(); return ctx.Err() }
 	watched(t, n, func(d *watch.Watchdog) {
 		sleep(5 * time.Second)
-		if n.hears() != "disk_full" || len(n.handed) != 1 {
-			t.Fatalf("after one failure: alarms %q, transfers at %v", n.hears(), n.handed)
+		if handed := get(n, &n.handed); n.hears() != "disk_full" || len(handed) != 1 {
+			t.Fatalf("after one failure: alarms %q, transfers at %v", n.hears(), handed)
 		}
 		sleep(5 * time.Second)
-		if n.hears() != "disk_full leader_kept" || len(n.handed) != 2 || !strings.Contains(d.Alarms()[1].Detail, "transfer failed") {
-			t.Errorf("after two failures: alarms %v, transfers at %v", d.Alarms(), n.handed)
+		if handed := get(n, &n.handed); n.hears() != "disk_full leader_kept" || len(handed) != 2 || !strings.Contains(d.Alarms()[1].Detail, "transfer failed") {
+			t.Errorf("after two failures: alarms %v, transfers at %v", d.Alarms(), handed)
 		}
 	})
 }
