@@ -83,6 +83,9 @@ func (p *page) read() Reading {
 			continue
 		case isName(field):
 			c.Value.Value = strings.Join(strings.FieldsFunc(c.Value.Value, func(r rune) bool { return strings.ContainsRune(" ,.", r) }), " ")
+			if c.Value.Value == "" { // only punctuation, as after a stray comma
+				continue
+			}
 		case field == Number:
 			if p.patterns[Number] == nil && len(p.labels) == 0 {
 				c.Value.Value = repairZeros(c.Value.Value)

@@ -392,6 +392,7 @@ func FuzzRead(f *testing.F) {
 	for _, c := range cards {
 		f.Add(c.card)
 	}
+	f.Add("REPÚBLICA DE MOÇAMBIQUE BILHETE DE IDENTIDADE\nNome\nANA MACUÁCUA, .\nN°\n110100234567B")
 	f.Fuzz(func(t *testing.T, card string) {
 		for field, v := range catalogue.Read(linesOf(card), nil, today).Fields {
 			if _, err := time.Parse(time.DateOnly, v.Value); v.Value == "" || err != nil && isDate(field) {
