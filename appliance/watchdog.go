@@ -38,7 +38,7 @@ func (n *Node) openWatchdog() error {
 	n.probe = watch.NewDiskProbe(n.Data)
 	n.watchdog = watch.New(watch.Config{
 		Stall: n.Stall, Stalled: n.stallDuration, Latency: n.probe.Latency, Leading: n.raft.IsLeader, Voters: func() int { return len(n.voters()) },
-		Others: func() int { return n.members.CountFastDisks(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.transferLeadership,
+		FastPeers: func() int { return n.members.CountFastDisks(n.reachableVoters()) }, Successor: n.pickSuccessor, Transfer: n.transferLeadership,
 		Full: n.disk.Full, Behind: n.clockLag, Snapshots: n.raft.CheckSnapshots, Due: n.raft.SnapshotBacklog, Fatal: n.fail, OnAlarm: n.alarms.Add,
 	})
 	return n.checkQuarantine()

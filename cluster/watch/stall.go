@@ -59,7 +59,7 @@ func (d *Watchdog) watchStalls(ctx context.Context) {
 			if !late {
 				continue
 			}
-		case !late && d.config.Others() == 0:
+		case !late && d.config.FastPeers() == 0:
 			continue
 		default:
 			err := d.transfer(ctx, d.config.Successor())

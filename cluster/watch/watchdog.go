@@ -50,9 +50,9 @@ type Config struct {
 	Leading func() bool
 	// Voters returns the number of voters, including this node. It must not block.
 	Voters func() int
-	// Others returns the number of other voters that respond and whose disk is neither slow nor stalled. It must
+	// FastPeers returns the number of other voters that respond and whose disk is neither slow nor stalled. It must
 	// not block.
-	Others func() int
+	FastPeers func() int
 	// Successor returns a voter that is reachable, caught up, and free of the conditions that make a node
 	// give up leadership, or "" if there is none. It must not block.
 	Successor func() string
@@ -105,7 +105,7 @@ func (d *Watchdog) SetAlarm(k Kind, on bool, detail string) { d.alarms.set(k, on
 type healthCheck struct {
 	kind    Kind
 	every   int // interval, in multiples of checkInterval
-	check   func() (detail string, ails bool)
+	check   func() (detail string, failing bool)
 	failing bool
 }
 

@@ -58,7 +58,7 @@ func (n *node) config() watch.Config {
 		Latency:   func() time.Duration { return get(n, &n.latency) },
 		Leading:   func() bool { return get(n, &n.leads) },
 		Voters:    func() int { return get(n, &n.voters) },
-		Others:    func() int { return get(n, &n.others) },
+		FastPeers: func() int { return get(n, &n.others) },
 		Successor: func() string { return get(n, &n.successor) },
 		Transfer: func(ctx context.Context, to string) error {
 			n.mu.Lock()
