@@ -9,6 +9,7 @@ import (
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
+	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 )
 
@@ -20,17 +21,32 @@ func TestUpsideDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	day := time.Date(2026, 12, 29, 0, 0, 0, 0, time.UTC)
-	for seed := range uint64(enginetest.Sweep(2, 100)) {
-		s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: seed + 1, Portrait: portrait, Today: day, Font: enginetest.Asset(t, "OCRB.otf")})
+	passport := func(seed uint64) *specimen.Specimen {
+		s, err := specimen.Draw(specimen.Options{Format: mrz.TD3, Seed: seed, Portrait: portrait, Today: day, Font: enginetest.Asset(t, "OCRB.otf")})
 		if err != nil {
 			t.Fatal(err)
 		}
-		d, err := e.Documents.Read(t.Context(), s.Image.Rotate(2), document.Options{Today: day})
+		return s
+	}
+	read := func(p *picture.Picture) *document.Document {
+		d, err := e.Documents.Read(t.Context(), p, document.Options{Today: day})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d.MRZ == nil || !slices.Equal(d.MRZ.Lines, s.Lines) || d.Mirrored {
-			t.Errorf("seed %d: read %+v (mirrored: %v), want %q", seed+1, d.MRZ, d.Mirrored, s.Lines)
+		return d
+	}
+	upright := passport(1000).Image
+	for i := range uint64(enginetest.Sweep(2, 100)) {
+		seed := i + 1
+		s := passport(seed)
+		rotated := s.Image.Rotate(2)
+		if d := read(rotated); d.MRZ == nil || !slices.Equal(d.MRZ.Lines, s.Lines) || d.Mirrored {
+			t.Errorf("seed %d: read %+v (mirrored: %v), want %q", seed, d.MRZ, d.Mirrored, s.Lines)
+		}
+		both := picture.New(upright.Width, upright.Height+rotated.Height)
+		copy(both.Pix, slices.Concat(rotated.Pix, upright.Pix))
+		if d := read(both); d.OtherZones != 1 {
+			t.Errorf("seed %d, with an upright passport: %d other MRZs, want 1", seed, d.OtherZones)
 		}
 	}
 }

@@ -67,11 +67,7 @@ func (r *Reader) countOtherMRZs(ctx context.Context, o *detections, found *candi
 			if tried++; tried > maxOtherMRZs {
 				return len(others) - 1, nil
 			}
-			flipped, err := s.isUpsideDown(ctx, lines, enoughToOrient)
-			if err != nil {
-				return 0, err
-			}
-			c, err := s.readStack(ctx, lines, crop{flipped: flipped, stretch: 1})
+			c, err := s.readOnce(ctx, lines)
 			if err != nil {
 				return 0, err
 			}
@@ -81,6 +77,23 @@ func (r *Reader) countOtherMRZs(ctx context.Context, o *detections, found *candi
 		}
 	}
 	return len(others) - 1, nil
+}
+
+// readOnce reads a stack with a single crop, which suffices to count an MRZ. Like tryStack, it tries the other orientation
+// if an upright reading fails.
+func (s *mrzSearch) readOnce(ctx context.Context, lines []box) (*candidate, error) {
+	flipped, err := s.isUpsideDown(ctx, lines, enoughToOrient)
+	if err != nil {
+		return nil, err
+	}
+	c, err := s.readStack(ctx, lines, crop{flipped: flipped, stretch: 1})
+	if err != nil || flipped || c != nil && c.isPlausible() {
+		return c, err
+	}
+	if flipped, err = s.isUpsideDown(ctx, lines, surelyUpright); err != nil || !flipped {
+		return nil, err
+	}
+	return s.readStack(ctx, lines, crop{flipped: true, stretch: 1})
 }
 
 // isSameDocument reports whether two readings are of the same document.
