@@ -201,16 +201,6 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 // only one or two matches.
 const minConfirmed = 3
 
-// isLinked reports whether the printed text of one side shows that it belongs to the same document as the
-// MRZ.
-func (d *Document) isLinked(lines []printedLine) bool {
-	agrees := func(name string) bool {
-		return d.Fields[name].Value == "" || d.findField(name, lines).agreement.Agrees()
-	}
-	return d.Fields[fieldNumber].Value != "" && agrees(fieldNumber) ||
-		d.Fields[fieldSurname].Value != "" && agrees(fieldSurname) && agrees(fieldGiven)
-}
-
 // isTrusted reports whether the MRZ is reliable, on its own or confirmed by the printed text, and has no
 // ambiguous dates or conflicts.
 func (d *Document) isTrusted() bool {

@@ -195,8 +195,8 @@ func TestTwoSides(t *testing.T) {
 	if d.comparePrinted(slices.Concat(back, front), false); d.Trusted || len(d.Conflicts) != 1 || d.Fields["surname"].Agreement != Confirmed {
 		t.Errorf("the sides have two numbers: %+v", d.Fields)
 	}
-	if d.isLinked(front) || !d.isLinked(back) {
-		t.Errorf("linked: front %t, back %t", d.isLinked(front), d.isLinked(back))
+	if d.findLink(front) != nil || d.findLink(back) == nil {
+		t.Errorf("linked: front %v, back %v", d.findLink(front), d.findLink(back))
 	}
 }
 

@@ -47,7 +47,7 @@ func (r *Reader) checkPrint(ctx context.Context, sides []*side, main *side, o Op
 			s.Text = append(s.Text, sh.texts()...)
 			lines = append(lines, sh.printedLines()...)
 		}
-		s.Linked = c.d.isLinked(lines)
+		s.link(c.d, lines)
 	}
 	c.d.comparePrinted(c.printedLines(), c.isPoorQuality())
 	if c.d.Print.Legible && !c.d.Print.Sufficient && c.d.Print.Confirmed > 0 {

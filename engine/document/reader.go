@@ -136,6 +136,8 @@ type Document struct {
 	// Linked is true if this side's printed text has the number or the names of the document's MRZ.
 	Linked bool `json:"-"`
 
+	// links holds, for each field that makes Linked true, the lines that show it.
+	links [][]linePlace
 	// corrected names the printed fields whose reading a chip has corrected.
 	corrected []string
 

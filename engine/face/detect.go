@@ -76,10 +76,16 @@ const (
 // Detect returns the faces in p, largest first. If it finds no upright face, it tries the picture rotated by
 // quarter turns. If that finds none, it searches four overlapping tiles for small faces.
 func (a *Analyser) Detect(ctx context.Context, p *picture.Picture) ([]Face, error) {
+	return a.DetectRotated(ctx, p, 0)
+}
+
+// DetectRotated is Detect for a picture that is probably upright after 0 to 3 clockwise quarter turns. The face alone does not
+// always show that, but a document's text does.
+func (a *Analyser) DetectRotated(ctx context.Context, p *picture.Picture, quarters int) ([]Face, error) {
 	var best []Face
 	var bestStrength float64
 	for _, turn := range []int{0, 1, 3, 2} {
-		v := newRotatedView(p, turn)
+		v := newRotatedView(p, (quarters+turn)%4)
 		boxes, err := a.detectBoxes(ctx, v, picture.Identity(), v.small.Width, v.small.Height)
 		if err != nil {
 			return nil, err
@@ -109,7 +115,7 @@ func (a *Analyser) Detect(ctx context.Context, p *picture.Picture) ([]Face, erro
 	if best != nil {
 		return best, nil
 	}
-	v := newRotatedView(p, 0)
+	v := newRotatedView(p, quarters)
 	boxes, err := a.detectInTiles(ctx, v)
 	if err != nil {
 		return nil, err

@@ -106,7 +106,7 @@ func (w *verification) decodePages(ctx context.Context, in Evidence) ([]*picture
 func (w *verification) analyseSide(ctx context.Context, p *picture.Picture, d *document.Document) (*side, error) {
 	s := &side{picture: p, document: d}
 	defer w.clock.startStage("portrait")()
-	found, err := w.v.engine.Faces.Detect(ctx, p)
+	found, err := w.v.engine.Faces.DetectRotated(ctx, p, d.QuarterTurns())
 	if err != nil {
 		return nil, err
 	}
@@ -158,11 +158,14 @@ func areDifferentDocuments(a, b *document.Document) bool {
 }
 
 // checkLink checks that a portrait that is not beside the MRZ belongs to the same document: the printed data
-// on its side must have the MRZ's number or names.
+// beside it must have the MRZ's number or names.
 func (w *verification) checkLink(at *side) {
-	p := w.document.Print
+	p, marks := w.document.Print, w.portrait.face.Landmarks
+	between := func(a, b face.Point) face.Point { return face.Point{(a[0] + b[0]) / 2, (a[1] + b[1]) / 2} }
 	switch {
-	case at.document.Linked || p == nil:
+	case p == nil || at.document.IsLinkedTo(between(marks[0], marks[1]), between(marks[3], marks[4])):
+	case at.document.Linked:
+		w.unproven = "the card lies diagonally, or the face is not beside its printed name or number"
 	case w.document.Fields["number"].Agreement == document.Conflicts:
 		w.several = "the number beside the portrait differs from the MRZ's"
 	case len(w.document.Conflicts) > 0 || !p.Legible && !p.Sufficient: // These cases are reported by other signals.

@@ -42,7 +42,9 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 		}
 	}
 	switch {
-	case w.several != "" || home || mrzSide.document.MRZ == nil:
+	case w.several != "" || mrzSide.document.MRZ == nil:
+		return at, nil
+	case home && !(hasMRZOnBack(mrzSide.document) && at.document.Linked):
 		return at, nil
 	case at == mrzSide && !hasMRZOnBack(mrzSide.document):
 		w.several = "no portrait on the page that has the machine-readable zone"

@@ -1,0 +1,103 @@
+package document
+
+import (
+	"math"
+	"slices"
+
+	"gatehouse/engine/document/mrz"
+)
+
+// Limits for a printed line on the same card as a portrait. Lengths are multiples of the distance from the eyes to the mouth.
+const (
+	minLinkCosine   = 0.87 // 30 degrees
+	maxLinkDistance = 15   // at most 8 on twelve public specimens
+	minLinkHeight   = 0.18 // at least 0.22 on the same specimens
+)
+
+// minStraightCosine limits a card's skew to 15 degrees from a quarter turn. Beyond that, the face detector often misses the card's
+// portrait, and a face next to the card could pass for it.
+const minStraightCosine = 0.965
+
+// linePlace is where a printed line lies, in original pixels.
+type linePlace struct {
+	centre, down vec
+	height       float64
+}
+
+// findLink returns the printed fields that show that one side belongs to the same document as the MRZ, or nil. It prefers the
+// names, because many cards repeat the number on the back.
+func (d *Document) findLink(lines []printedLine) []fieldMatch {
+	for _, fields := range [][]string{{fieldSurname, fieldGiven}, {fieldNumber}} {
+		var found []fieldMatch
+		for i, name := range fields {
+			if i == 0 || d.Fields[name].Value != "" { // Some holders have no given name.
+				found = append(found, d.findField(name, lines))
+			}
+		}
+		if !slices.ContainsFunc(found, func(m fieldMatch) bool { return !m.agreement.Agrees() }) {
+			return found
+		}
+	}
+	return nil
+}
+
+// link records whether, and where, the lines of this side repeat the MRZ of main.
+func (d *Document) link(main *Document, lines []printedLine) {
+	for _, m := range main.findLink(lines) {
+		var places []linePlace
+		for _, l := range m.lines {
+			places = append(places, l.place(d.Mirrored || main.Mirrored))
+		}
+		d.Linked, d.links = true, append(d.links, places)
+	}
+}
+
+// place locates the line in the original picture. mirrored says that the line was read in its mirror image.
+func (l *printedLine) place(mirrored bool) linePlace {
+	p := l.sheet.p
+	centre, down := l.c, l.v()
+	if l.sheet.isFlipped(l.line) {
+		down = down.times(-1)
+	}
+	if mirrored {
+		centre.x, down.x = float64(p.Width)-centre.x, -down.x
+	}
+	return linePlace{centre.times(p.Reduction()), down, l.short * p.Reduction()}
+}
+
+// IsLinkedTo reports whether the text that links this side to the MRZ is printed beside a face, in its orientation and at a
+// fitting size. Linked alone does not prove that, because a picture can also show another document or a person. eyes and mouth
+// are their centres, in original pixels.
+func (d *Document) IsLinkedTo(eyes, mouth [2]float64) bool {
+	at := vec{eyes[0], eyes[1]}
+	down := vec{mouth[0], mouth[1]}.sub(at)
+	size := down.length()
+	beside := func(l linePlace) bool {
+		return l.down.dot(down) >= minLinkCosine*size && l.centre.sub(at).length() <= maxLinkDistance*size && l.height >= minLinkHeight*size
+	}
+	straight := false // One line suffices, because the angle of a short name is imprecise.
+	for _, places := range d.links {
+		i := slices.IndexFunc(places, beside)
+		if i < 0 {
+			return false
+		}
+		straight = straight || max(math.Abs(places[i].down.x), math.Abs(places[i].down.y)) >= minStraightCosine
+	}
+	return straight
+}
+
+// QuarterTurns returns the clockwise quarter turns that make this side's portrait upright, judged by the text that belongs
+// to it. It returns 0 if there is no such text.
+func (d *Document) QuarterTurns() int {
+	down := vec{0, 1}
+	switch {
+	case d.Place != nil && d.MRZ != nil && d.MRZ.Format != mrz.TD1:
+		down = vec{d.Place[3][0] - d.Place[0][0], d.Place[3][1] - d.Place[0][1]}
+		if d.Mirrored {
+			down.x = -down.x
+		}
+	case len(d.links) > 0 && len(d.links[0]) > 0:
+		down = d.links[0][0].down
+	}
+	return (int(math.Round(math.Atan2(down.x, down.y)/(math.Pi/2))) + 4) % 4
+}
