@@ -228,10 +228,10 @@ func (d *Document) isConfirmed() bool {
 	return d.Fields[fieldSurname].Agreement == Confirmed
 }
 
-// looksLikeMRZ reports whether text may be an MRZ line: it has fillers, or is a long run of letters and
+// looksLikeMRZ reports whether text may be an MRZ line: it has fillers, perhaps upside down, or is a long run of letters and
 // digits without spaces.
 func looksLikeMRZ(text string) bool {
-	return strings.Count(text, "<") >= 3 ||
+	return strings.Count(text, "<") >= 3 || strings.Count(text, ">") >= 3 ||
 		len(text) >= minGreedy && len(digitsOf(text)) >= 12 && text == alphanumeric(text)
 }
 

@@ -174,6 +174,13 @@ func TestContradictions(t *testing.T) {
 	}
 }
 
+// An MRZ line that is read upside down is no printed field.
+func TestUpsideDownMRZIsNoPrint(t *testing.T) {
+	if lines := page(at(0, 0, ">>>>>>>>>>>>>>>NI7A1>>17")); len(lines) != 0 {
+		t.Errorf("%q counts as print", lines[0].text)
+	}
+}
+
 // A card without an expiry may have any issue date, and a visa may have its own number beside the passport's.
 func TestNoContradictions(t *testing.T) {
 	d := mrzOnly(t, "640812", "991231")
