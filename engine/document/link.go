@@ -48,7 +48,7 @@ func (d *Document) link(main *Document, lines []printedLine) {
 		for _, l := range m.lines {
 			places = append(places, l.place(d.Mirrored || main.Mirrored))
 		}
-		d.Linked, d.links = true, append(d.links, places)
+		d.links = append(d.links, places)
 	}
 }
 
@@ -65,8 +65,11 @@ func (l *printedLine) place(mirrored bool) linePlace {
 	return linePlace{centre.times(p.Reduction()), down, l.short * p.Reduction()}
 }
 
+// IsLinked reports whether this side's printed text has the names or the number of the document's MRZ.
+func (d *Document) IsLinked() bool { return len(d.links) > 0 }
+
 // IsLinkedTo reports whether the text that links this side to the MRZ is printed beside a face, in its orientation and at a
-// fitting size. Linked alone does not prove that, because a picture can also show another document or a person. eyes and mouth
+// fitting size. IsLinked alone does not prove that, because a picture can also show another document or a person. eyes and mouth
 // are their centres, in original pixels.
 func (d *Document) IsLinkedTo(eyes, mouth [2]float64) bool {
 	at := vec{eyes[0], eyes[1]}

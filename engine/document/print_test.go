@@ -73,7 +73,7 @@ func TestCrossCheckOfTheOtherSide(t *testing.T) {
 		clear(other.Pix[len(other.Pix)*6/10:]) // The front has no MRZ.
 		other = other.Rotate(c.turns)
 		read, best, err := e.Documents.ReadSides(t.Context(), []*picture.Picture{other, back}, document.Options{Today: today, Text: document.TextCompared})
-		if err != nil || best != 1 || !read[0].Linked {
+		if err != nil || best != 1 || !read[0].IsLinked() {
 			t.Fatalf("%s: side %d, %v", name, best, err)
 		}
 		d := read[best]

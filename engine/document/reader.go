@@ -133,10 +133,8 @@ type Document struct {
 	Print *PrintCheckResult `json:"print,omitempty"`
 	// Sides is the number of pictures that the document was read from.
 	Sides int `json:"-"`
-	// Linked is true if this side's printed text has the number or the names of the document's MRZ.
-	Linked bool `json:"-"`
 
-	// links holds, for each field that makes Linked true, the lines that show it.
+	// links holds, for each field that ties this side to the MRZ, the printed lines that show it.
 	links [][]linePlace
 	// corrected names the printed fields whose reading a chip has corrected.
 	corrected []string

@@ -157,14 +157,14 @@ func areDifferentDocuments(a, b *document.Document) bool {
 	return a.MRZ != nil && b.MRZ != nil && a.MRZ.Valid && b.MRZ.Valid && a.MRZ.Fields.Number != b.MRZ.Fields.Number
 }
 
-// checkLink checks that a portrait that is not beside the MRZ belongs to the same document: the printed data
+// checkLink checks that a portrait that the MRZ's position does not vouch for belongs to the same document: the printed data
 // beside it must have the MRZ's number or names.
 func (w *verification) checkLink(at *side) {
 	p, marks := w.document.Print, w.portrait.face.Landmarks
 	between := func(a, b face.Point) face.Point { return face.Point{(a[0] + b[0]) / 2, (a[1] + b[1]) / 2} }
 	switch {
 	case p == nil || at.document.IsLinkedTo(between(marks[0], marks[1]), between(marks[3], marks[4])):
-	case at.document.Linked:
+	case at.document.IsLinked():
 		w.unproven = "the card lies diagonally, or the face is not beside its printed name or number"
 	case w.document.Fields["number"].Agreement == document.Conflicts:
 		w.several = "the number beside the portrait differs from the MRZ's"

@@ -44,7 +44,8 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 	switch {
 	case w.several != "" || mrzSide.document.MRZ == nil:
 		return at, nil
-	case home && !(hasMRZOnBack(mrzSide.document) && at.document.Linked):
+	case home && !(hasMRZOnBack(mrzSide.document) && at.document.IsLinked()):
+		// A face next to a card's MRZ is not enough if the picture also shows the front, where the portrait belongs.
 		return at, nil
 	case at == mrzSide && !hasMRZOnBack(mrzSide.document):
 		w.several = "no portrait on the page that has the machine-readable zone"
