@@ -125,6 +125,8 @@ type Document struct {
 	Script string `json:"script,omitempty"`
 	// Place is the location of the MRZ, or nil if there is none.
 	Place *MRZLocation `json:"-"`
+	// Outline is the document's edge in the picture, or nil if none was found, as in a tight crop.
+	Outline *Outline `json:"outline,omitempty"`
 	// Mirrored is true if the picture is a mirror image. Place then refers to the flipped picture.
 	Mirrored bool `json:"mirrored,omitempty"`
 	// OtherZones counts additional MRZs in the picture that differ from MRZ.

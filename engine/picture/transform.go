@@ -30,6 +30,15 @@ func Rotation(angle, x, y float64) Transform {
 	return Affine(c, -s, x-c*x+s*y, s, c, y-s*x-c*y)
 }
 
+// Perspective maps the corners of the unit square, clockwise from the origin, onto those of a convex quadrilateral
+// (Heckbert 1989).
+func Perspective(q [4][2]float64) Transform {
+	x0, y0, x1, y1, x2, y2, x3, y3 := q[0][0], q[0][1], q[1][0], q[1][1], q[2][0], q[2][1], q[3][0], q[3][1]
+	sx, sy, det := x0-x1+x2-x3, y0-y1+y2-y3, (x1-x2)*(y3-y2)-(x3-x2)*(y1-y2)
+	g, h := (sx*(y3-y2)-sy*(x3-x2))/det, (sy*(x1-x2)-sx*(y1-y2))/det
+	return Transform{x1 - x0 + g*x1, x3 - x0 + h*x3, x0, y1 - y0 + g*y1, y3 - y0 + h*y3, y0, g, h, 1}
+}
+
 // Then returns the transform that applies t, then u.
 func (t Transform) Then(u Transform) Transform {
 	var r Transform
