@@ -16,6 +16,7 @@ type side struct {
 	*Document
 	detections *detections
 	sheets     []*sheet
+	rectified  bool // the picture of detections is the upright card alone, with a narrow margin
 }
 
 // printCheck reads as much of a document's printed text as is needed to confirm or contradict its MRZ.
