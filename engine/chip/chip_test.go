@@ -104,6 +104,7 @@ func TestTheTestCSCANeverChanges(t *testing.T) {
 	}
 }
 
+// The one exception is the name of the signer's issuer outside the certificate, on which nothing depends.
 func TestNoChangedByteIsAuthentic(t *testing.T) {
 	if testing.Short() {
 		t.Skip("nothing here is concurrent")
@@ -112,9 +113,10 @@ func TestNoChangedByteIsAuthentic(t *testing.T) {
 		i := issuer(testissuer.Options{Algorithm: a})
 		f := answered(i, passport("UTO"))
 		for name, b := range f.Data {
+			from, to := findSignerIssuer(b, i)
 			for at := range b {
 				for _, mask := range []byte{1, 2 << (at % 7)} {
-					if r := chip.Verify(with(f, name, flipped(b, at, mask)), i.Anchors(), nil); r.Status == chip.Authentic {
+					if r := chip.Verify(with(f, name, flipped(b, at, mask)), i.Anchors(), nil); r.Status == chip.Authentic && (at < from || at >= to) {
 						t.Errorf("%s: %s is authentic with byte %d (%02X) changed by %02X", a, name, at, b[at], mask)
 					}
 				}

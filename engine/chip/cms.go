@@ -84,7 +84,10 @@ func (s *signedData) readSignerInfo(e *element) {
 		id := e.read(tagSequence)
 		issuer, serial := id.name(), id.unsigned()
 		id.end()
-		isSigner = func(c *Certificate) bool { return c.issuer.sorted == issuer.sorted && c.Serial.Cmp(serial) == 0 }
+		// Some issuers spell the name differently here. It is not signed, and only serves to choose among certificates.
+		isSigner = func(c *Certificate) bool {
+			return c.Serial.Cmp(serial) == 0 && (len(s.certificates) == 1 || c.issuer.equal(issuer))
+		}
 	case 3:
 		id := e.read(0x80).rest
 		isSigner = func(c *Certificate) bool { return c.hasKeyID(id) }

@@ -2,6 +2,7 @@ package chip_test
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/sha256"
@@ -72,6 +73,80 @@ func TestSecurityObjects(t *testing.T) {
 		sod := i.Sign(testissuer.DocumentSigner, "2.23.136.1.1.1", must(asn1.Marshal(c.object)), year(2025))
 		if r := expect(t, what, with(f, chip.SOD, sod), i.Anchors(), c.want); r.ListsDG15 {
 			t.Errorf("%s: DG15 is listed", what)
+		}
+	}
+}
+
+// findSignerIssuer returns where EF.SOD names the signer's issuer for the last time, which is in the signer's
+// information. The range is empty for any other file.
+func findSignerIssuer(file []byte, i *testissuer.Issuer) (from, to int) {
+	var certificate struct {
+		Content struct{ Version, Serial, Algorithm, Issuer asn1.RawValue }
+	}
+	must(asn1.Unmarshal(i.Signer.Raw, &certificate))
+	name := certificate.Content.Issuer.FullBytes
+	if from = bytes.LastIndex(file, name); from < 0 {
+		return 0, 0
+	}
+	return from, from + len(name)
+}
+
+func TestRespelledIssuerOfTheSigner(t *testing.T) {
+	i, stranger := issuer(testissuer.Options{}), issuer(testissuer.Options{Seed: "other"})
+	// The impostor has the CSCA's name, but another key.
+	impostor := issuer(testissuer.Options{Algorithm: testissuer.P384})
+	respell := func(by *testissuer.Issuer, spelling string, links ...*chip.Certificate) chip.Files {
+		d := passport("UTO")
+		d.Links = links
+		f := must(by.Issue(d))
+		from, to := findSignerIssuer(f.Data[chip.SOD], by)
+		name := f.Data[chip.SOD][from:to]
+		copy(name[bytes.Index(name, []byte("Gatehouse")):], spelling)
+		return f
+	}
+	for _, spelling := range []string{"GATEHOUSE", "Gatehause"} {
+		f := respell(i, spelling)
+		expect(t, spelling, f, i.Anchors(), chip.Authentic)
+		expect(t, spelling+", wrong signature", with(f, chip.SOD, flipped(f.Data[chip.SOD], -1, 1)), i.Anchors(), chip.Tampered)
+		expect(t, spelling+", another CSCA", respell(stranger, spelling), i.Anchors(), chip.UnknownCSCA)
+		if r := chip.Verify(respell(impostor, spelling), i.Anchors(), nil); r.Status == chip.Authentic {
+			t.Errorf("%s: an impostor's chip is authentic", spelling)
+		}
+	}
+	expect(t, "capitals, two certificates", respell(i, "GATEHOUSE", i.CSCA), i.Anchors(), chip.Authentic)
+	expect(t, "another name, two certificates", respell(i, "Gatehause", i.CSCA), i.Anchors(), chip.Malformed)
+}
+
+func TestDigestInfoWithoutNull(t *testing.T) {
+	key, message := must(rsa.GenerateKey(rand.Reader, 1024)), []byte("signed attributes")
+	for h, prefix := range map[crypto.Hash]string{ // those of RFC 8017, section 9.2, without 05 00
+		crypto.SHA1:   "301f300706052b0e03021a0414",
+		crypto.SHA224: "302b300b0609608648016503040204041c",
+		crypto.SHA256: "302f300b06096086480165030402010420",
+		crypto.SHA384: "303f300b06096086480165030402020430",
+		crypto.SHA512: "304f300b06096086480165030402030440",
+	} {
+		w := h.New()
+		w.Write(message)
+		info := w.Sum(must(hex.DecodeString(prefix)))
+		for what, c := range map[string]struct {
+			signed []byte
+			want   error
+		}{
+			"genuine":               {info, nil},
+			"another hash":          {flipped(info, -1, 1), chip.ErrTampered},
+			"another hash function": {flipped(info, len(prefix)/2-3, 8), chip.ErrTampered},
+			"trailing bytes":        {slices.Concat(info, []byte{5, 0}), chip.ErrTampered},
+			"bytes in the padding":  {slices.Concat([]byte{1, 0}, info), chip.ErrTampered},
+			"the hash alone":        {w.Sum(nil), chip.ErrTampered},
+		} {
+			signature := must(rsa.SignPKCS1v15(nil, key, 0, c.signed))
+			if err := chip.CheckPKCS1(&key.PublicKey, h, message, signature); !errors.Is(err, c.want) {
+				t.Errorf("%s, %s: got %v, want %v", h, what, err, c.want)
+			}
+			if chip.CheckPKCS1(&key.PublicKey, h, message, flipped(signature, -1, 1)) == nil {
+				t.Errorf("%s, %s: a changed signature is accepted", h, what)
+			}
 		}
 	}
 }

@@ -7,9 +7,12 @@ import (
 	_ "crypto/sha1" // documents that were signed with SHA-1 are still in circulation
 	_ "crypto/sha256"
 	_ "crypto/sha512"
+	"crypto/x509"
 	"fmt"
 	"math/big"
 	"slices"
+
+	"golang.org/x/crypto/cryptobyte"
 )
 
 type scheme int
@@ -45,6 +48,20 @@ func digest(h crypto.Hash, parts ...[]byte) []byte {
 		w.Write(part)
 	}
 	return w.Sum(nil)
+}
+
+// digestInfoWithoutNull returns a DigestInfo (RFC 8017, section 9.2) as signers write it who omit the hash function's
+// NULL parameter. It is built and compared whole, because parsing the signed block could leave room for a forger's bytes.
+func digestInfoWithoutNull(h crypto.Hash, sum []byte) []byte {
+	all := hashes()
+	oid, _ := x509.ParseOID(all[slices.IndexFunc(all, func(n hashNames) bool { return n.hash == h })].alone) // all are valid
+	id, _ := oid.MarshalBinary()                                                                             // never fails
+	var info cryptobyte.Builder
+	info.AddASN1(tagSequence, func(b *cryptobyte.Builder) {
+		b.AddASN1(tagSequence, func(b *cryptobyte.Builder) { b.AddASN1(tagOID, func(b *cryptobyte.Builder) { b.AddBytes(id) }) })
+		b.AddASN1OctetString(sum)
+	})
+	return info.BytesOrPanic() // fails only beyond 4 GiB
 }
 
 // algorithm is a hash function or a signature algorithm. An unknown one is an error only when it is used.
@@ -154,7 +171,7 @@ func (k publicKey) verify(a algorithm, message, signature []byte) error {
 		if a.scheme == pss {
 			ok = rsa.VerifyPSS(k.rsa, a.hash, sum, signature, &rsa.PSSOptions{SaltLength: a.salt}) == nil
 		} else {
-			ok = rsa.VerifyPKCS1v15(k.rsa, a.hash, sum, signature) == nil
+			ok = rsa.VerifyPKCS1v15(k.rsa, a.hash, sum, signature) == nil || rsa.VerifyPKCS1v15(k.rsa, 0, digestInfoWithoutNull(a.hash, sum), signature) == nil
 		}
 	case k.ec != nil && a.scheme == ecdsaDER:
 		pair := newReader(signature).last(tagSequence)
