@@ -17,7 +17,7 @@ func (w *verification) buildResult() *Measurements {
 		Screening: w.screened, Holder: w.holderQuery(), Assurance: PictureAssurance(), sides: w.sides,
 	}
 	if w.document != nil {
-		r.Print = printedFields(w.document)
+		r.Print, r.Outlines = printedFields(w.document), w.outlines()
 	}
 	if w.portrait != nil && w.document != nil {
 		r.Face.Portrait, r.Face.Page = &w.portrait.face, w.page

@@ -6,9 +6,11 @@
 package measurement
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -65,6 +67,8 @@ type Result struct {
 	Assurance Assurance          `json:"assurance"`
 	Signals   []engine.Signal    `json:"signals"`
 	Document  *document.Document `json:"document"`
+	// Outlines holds, for each picture in which the document's edge was found, its outline on each page or nil.
+	Outlines map[Input][]*document.Outline `json:"outlines,omitempty"`
 	// Print compares the printed text with the MRZ, field by field; nil without an MRZ.
 	Print []PrintedField `json:"print,omitempty"`
 	// Chip describes the chip, or is nil if none was sent.
@@ -109,6 +113,20 @@ func (r *Result) Pictures(signal string) []Input {
 		}
 		return r.sides[ruleset.Document]
 	}
+}
+
+// outlines returns the outlines for a Result.
+func (w *verification) outlines() map[Input][]*document.Outline {
+	if w.reading == nil {
+		return nil
+	}
+	all, pictures := map[Input][]*document.Outline{}, w.sides[ruleset.Document]
+	for i, page := range w.reading.pages {
+		in := pictures[min(i, len(pictures)-1)] // One scan may have both pages.
+		all[in] = append(all[in], page.Outline)
+	}
+	maps.DeleteFunc(all, func(_ Input, pages []*document.Outline) bool { return cmp.Or(pages...) == nil })
+	return all
 }
 
 // Face holds the face measurements.

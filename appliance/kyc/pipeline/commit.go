@@ -91,7 +91,10 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 		return err
 	}
 	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
-		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession}
+		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession, Outlines: records.Outlines{}}
+	for in, pages := range r.Outlines {
+		detail.Outlines[state.EvidenceIn(row, slotOf(in)).GetId()] = pages
+	}
 	if cmd.Result.Detail, err = records.SealJSON(u, records.Place("results", "detail", row.Id), detail); err != nil {
 		return err
 	}

@@ -74,7 +74,13 @@ type Detail struct {
 	Challenge []measurement.ChallengeTry `json:"challenge,omitempty"`
 	// EarlierSession is the session in which a returning customer had a different identity.
 	EarlierSession string `json:"earlier_session,omitempty"`
+	// Outlines locates the document in its pictures. Results of earlier releases have none.
+	Outlines Outlines `json:"outlines,omitempty"`
 }
+
+// Outlines holds the document's outline on each page of a picture, or nil for a page without one. Its keys are IDs of
+// evidence, so that an outline is never applied to a picture that was sent later.
+type Outlines map[string][]*document.Outline
 
 // Outcome converts the rules' outcome to that of a session.
 func Outcome(o ruleset.Outcome) string {

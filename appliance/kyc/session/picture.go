@@ -2,13 +2,13 @@ package session
 
 import (
 	"context"
-	"encoding/json"
 	"io"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/analysis"
 	"gatehouse/appliance/kyc/records"
+	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -31,17 +31,11 @@ func (s *Service) Picture(ctx context.Context, c access.Caller, session, slot st
 // aligned, with the eyes in the same place. It returns the problem NotFound if the verification found no face
 // there.
 func (s *Service) Face(ctx context.Context, c access.Caller, session string, portrait bool) (*picture.Picture, error) {
-	if err := s.store.Cluster.Read(ctx); err != nil {
-		return nil, err
-	}
-	row, err := s.store.Session(c.Tenant, session)
+	row, places, err := s.loadPlaces(ctx, c, session)
 	if err != nil {
 		return nil, err
 	}
-	found, err := s.loadFaces(row)
-	if err != nil {
-		return nil, err
-	}
+	found := places.Face
 	face, slot, page := found.Selfie, state.SlotSelfie, 0
 	if portrait {
 		face, slot, page = found.Portrait, state.SlotFront, max(0, found.Page-1)
@@ -84,32 +78,41 @@ func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slo
 	return pages, analysis.PictureProblem(err, slot)
 }
 
-// storedFaces holds the face positions stored in a result.
-type storedFaces struct {
-	Portrait, Selfie *struct {
-		Landmarks [5][2]float64 `json:"landmarks"`
+// storedPlaces holds what a result says about where things are in the pictures.
+type storedPlaces struct {
+	Face struct {
+		Portrait, Selfie *struct {
+			Landmarks [5][2]float64 `json:"landmarks"`
+		}
+		Page int `json:"portrait_page"`
 	}
-	Page int `json:"portrait_page"`
+	Outlines records.Outlines
+	Document struct {
+		Type string
+		MRZ  struct{ Format mrz.Format }
+	}
 }
 
-// loadFaces returns the faces in a session's result, or none if there is no result yet.
-func (s *Service) loadFaces(row *command.Session) (storedFaces, error) {
-	var none storedFaces
-	if row.Outcome == "" || row.State == state.Erased {
-		return none, nil
+// loadPlaces returns a session with the places in its result, which are empty if there is no result.
+func (s *Service) loadPlaces(ctx context.Context, c access.Caller, session string) (*command.Session, *storedPlaces, error) {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, nil, err
+	}
+	places := new(storedPlaces)
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil || row.Outcome == "" || row.State == state.Erased {
+		return row, places, err
 	}
 	u, _, err := s.store.Subject(row.Tenant, row.Subject)
 	if err != nil {
-		return none, err
+		return nil, nil, err
 	}
 	var result *command.Result
 	if err := s.store.State.View(func(v *state.View) (err error) { result, err = v.Result(row.Tenant, row.Id); return err }); err != nil {
-		return none, err
+		return nil, nil, err
 	}
-	b, err := u.Open(records.Place("results", "detail", row.Id), result.Detail)
-	if err != nil {
-		return none, records.DamagedError(err, "the result of session "+row.Id)
+	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, places); err != nil {
+		return nil, nil, records.DamagedError(err, "the result of session "+row.Id)
 	}
-	var kept struct{ Face storedFaces }
-	return kept.Face, json.Unmarshal(b, &kept)
+	return row, places, nil
 }

@@ -68,6 +68,7 @@ func (s *Service) Result(ctx context.Context, c access.Caller, session string) (
 func (s *Service) redactResult(ctx context.Context, c access.Caller, row *command.Session, u *keys.Subject, detail []byte) (_ json.RawMessage, err error) {
 	var kept struct {
 		Document       json.RawMessage              `json:"document"`
+		Outlines       records.Outlines             `json:"outlines,omitempty"`
 		Face           json.RawMessage              `json:"face"`
 		Likeness       *measurement.SearchResult    `json:"likeness,omitempty"`
 		Screening      *screening.Result            `json:"screening,omitempty"`

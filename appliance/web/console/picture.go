@@ -24,6 +24,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/engine/picture"
+	"gatehouse/store/state"
 )
 
 // Pictures that are cropped from the evidence and have no slot of their own.
@@ -104,6 +105,8 @@ func (v *requestContext) renderPicture(of, view string) error {
 	switch view {
 	case portraitView, faceView:
 		p, err = v.Sessions.Face(v.ctx(), v.who, of, view == portraitView)
+	case state.SlotFront + rectifiedSuffix, state.SlotBack + rectifiedSuffix:
+		p, err = v.Sessions.Rectified(v.ctx(), v.who, of, strings.TrimSuffix(view, rectifiedSuffix))
 	default:
 		p, err = v.Sessions.Picture(v.ctx(), v.who, of, view)
 	}

@@ -89,6 +89,7 @@ type resultDetail struct {
 		Fields      map[string]document.Field
 		AlsoPrinted []document.Holder `json:"also_printed"`
 	}
+	Outlines       records.Outlines
 	Likeness       *measurement.SearchResult `json:"likeness"`
 	Customer       *records.Customer         `json:"monitored_customer"`
 	Print          []measurement.PrintedField
