@@ -2085,14 +2085,14 @@ type DecisionOutcome string
 
 // Document defines model for Document.
 type Document struct {
-	// Document What was read from the document, as `gatehouse document read --json` prints it
+	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
 	Document DocumentData `json:"document"`
 
 	// Test `true` in a test tenant: this is not a real verification
 	Test *bool `json:"test,omitempty"`
 }
 
-// DocumentData What was read from the document, as `gatehouse document read --json` prints it
+// DocumentData What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
 type DocumentData map[string]interface{}
 
 // DocumentForm defines model for DocumentForm.
@@ -3328,6 +3328,9 @@ type PolicyWaiting struct {
 
 // PrintedField One field of the MRZ, compared with the printed text
 type PrintedField struct {
+	// AccentsUnconfirmed `true` if the letters of a name agree with the MRZ, but an accent in `printed` may be wrong or missing. Store `mrz` then
+	AccentsUnconfirmed *bool `json:"accents_unconfirmed,omitempty"`
+
 	// Field `surname`, `given_names`, `birth`, `number` or `expiry`
 	Field string `json:"field"`
 
@@ -3563,7 +3566,7 @@ type Result struct {
 	// Chip What was found of the document's chip. Only for the roles reviewer and compliance
 	Chip *ChipReport `json:"chip,omitempty"`
 
-	// Document What was read from the document, as `gatehouse document read --json` prints it
+	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
 	Document DocumentData `json:"document"`
 
 	// EarlierSession The session in which this customer was last approved with another name or date of birth; only for the roles reviewer and compliance

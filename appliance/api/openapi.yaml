@@ -6194,6 +6194,7 @@ components:
         status: {type: string, description: "`confirmed`, `conflicting` or `not_found`"}
         mrz: {type: string, description: The value in the MRZ}
         printed: {type: string, description: "The printed text, unless it was not found"}
+        accents_unconfirmed: {type: boolean, description: "`true` if the letters of a name agree with the MRZ, but an accent in `printed` may be wrong or missing. Store `mrz` then"}
     Assurance:
       type: object
       description: What a decision rests on. Later releases add values for stronger evidence
@@ -7489,6 +7490,6 @@ components:
         sbom: {$ref: "#/components/schemas/ReportPart"}
         audit_log: {type: array, items: {$ref: "#/components/schemas/ReportPart"}}
     AuditEvent: {type: object, additionalProperties: true, description: "An event as it stands in the log (docs/spec/audit-bundle.md)"}
-    DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it"}
+    DocumentData: {type: object, additionalProperties: true, description: "What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing"}
     FaceData: {type: object, additionalProperties: true, description: What was measured on the face}
     Timings: {type: object, additionalProperties: {type: number, format: double}, description: Milliseconds of each step}

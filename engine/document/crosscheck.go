@@ -195,6 +195,7 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 	}
 	d.Print.Sufficient = d.Print.Confirmed+excused == d.Print.Compared && d.Print.Confirmed >= minConfirmed && !d.hasOmittedGivenNames(lines)
 	d.Trusted = d.isTrusted()
+	d.checkAccents()
 }
 
 // minConfirmed is the minimum number of confirmed fields. It keeps an MRZ with few fields from passing on

@@ -48,6 +48,8 @@ type Field struct {
 	// Agreement is empty if the value was not found in the printed text, was not searched for, or is itself from
 	// the printed text.
 	Agreement Agreement `json:"agreement,omitempty"`
+	// AccentsUnconfirmed is true if a letter of a printed name may have been read with a wrong accent, or without its own.
+	AccentsUnconfirmed bool `json:"accents_unconfirmed,omitempty"`
 	// Sources lists the sources that have the field. The first gives Value.
 	Sources []Source `json:"sources"`
 	// Agree is true unless a source has another value.
@@ -86,6 +88,30 @@ func (f Field) ValueIn(s Source) string {
 		return f.Value
 	}
 	return ""
+}
+
+// CertainValue returns the value, without its accents if they are an unconfirmed reading. A missing accent is a spelling
+// that every MRZ uses, whereas a wrong one makes another name.
+func (f Field) CertainValue() string {
+	if f.AccentsUnconfirmed && f.Sources[0] == FromPrint {
+		return strings.Map(baseOf, f.Value)
+	}
+	return f.Value
+}
+
+// SpellName returns the surname or the given names as they are stored and shown: as printed if every letter of that is
+// certain, or else as the MRZ spells them.
+func (d *Document) SpellName(field string) string {
+	switch f := d.Fields[field]; {
+	case !f.Agreement.Agrees():
+		return f.CertainValue()
+	case !f.AccentsUnconfirmed:
+		return f.Visual
+	case d.MRZ != nil && d.MRZ.Fields.NameTruncated && matchName(f.Visual, f.Value, true) != "": // Only the print has all of it.
+		return mrz.Transliterate(f.Visual)
+	default:
+		return f.Value
+	}
 }
 
 // withPrint returns the field with the result of searching the printed text for it.

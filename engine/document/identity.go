@@ -41,8 +41,10 @@ func (d *Document) isNameRead() bool {
 }
 
 // dropDoubtfulName removes the printed parts of a name that does not count as read, so that they name no customer.
+// If it counts, its accents are checked.
 func (d *Document) dropDoubtfulName() {
 	if d.isNameRead() {
+		d.checkAccents()
 		return
 	}
 	for _, name := range []string{FieldSurname, FieldGiven} {
@@ -64,9 +66,9 @@ func (d *Document) UsableIdentity() *mrz.Fields {
 func (d *Document) Values() map[string]string {
 	all := map[string]string{}
 	for name, f := range d.Fields {
-		all[name] = f.Value
+		all[name] = f.CertainValue()
 	}
-	if id := d.Identity(); id != nil && id.GivenNames != "" {
+	if id := d.Identity(); d.MRZ != nil && id.GivenNames != "" {
 		all[FieldGiven] = id.GivenNames
 	}
 	return all

@@ -66,15 +66,3 @@ func TestNamePosition(t *testing.T) {
 		}
 	}
 }
-
-func TestRestoreThorn(t *testing.T) {
-	for _, c := range []struct{ print, value, want string }{
-		{"HAFPÓR PÁLL", "HAFTHOR PALL", "HAFÞÓR PÁLL"},
-		{"PETRA MULLER", "PETRA MUELLER", "PETRA MULLER"},
-		{"PÓRA PETRA", "THORA", "ÞÓRA PETRA"},
-	} {
-		if got := restoreThorn(c.print, c.value, false); got != c.want {
-			t.Errorf("%q for %q: %q, want %q", c.print, c.value, got, c.want)
-		}
-	}
-}

@@ -40,9 +40,6 @@ func (d *Document) findName(field string, lines []printedLine) (f fieldMatch) {
 	if f.agreement == "" && len(value) >= 2*minSubstringLen {
 		f = d.findWrappedName(field, lines)
 	}
-	if f.agreement == Similar {
-		f.visual = restoreThorn(f.visual, value, cut)
-	}
 	return f
 }
 
@@ -93,22 +90,6 @@ func (d *Document) matchNameField(field, text string) Agreement {
 	return ""
 }
 
-// restoreThorn replaces each P that the MRZ spells as TH with Þ, which the recogniser reads as P.
-func restoreThorn(text, value string, cut bool) string {
-	printed := []rune(text)
-	for i, r := range printed {
-		thorn, ok := map[rune]rune{'P': 'Þ', 'p': 'þ'}[r]
-		matchesWith := func(letter rune) bool {
-			return matchName(string(printed[:i])+string(letter)+string(printed[i+1:]), value, cut) != ""
-		}
-		// If an unrelated letter matches too, the MRZ says nothing about this one.
-		if ok && matchesWith(thorn) && !matchesWith('Q') {
-			printed[i] = thorn
-		}
-	}
-	return string(printed)
-}
-
 // ocrConfusions maps a recognised character to what it may stand for: the recogniser may drop or confuse a
 // diacritic, or return a Greek capital for its Latin look-alike.
 var ocrConfusions = map[rune][]string{
@@ -121,16 +102,22 @@ var ocrConfusions = map[rune][]string{
 // matchName returns how well consecutive words of text match a name in the MRZ. If the name is truncated
 // (cut), each of its words may be shortened (Doc 9303-4, 4.2.3).
 func matchName(text, value string, cut bool) Agreement {
+	a, _ := alignName(text, value, cut)
+	return a
+}
+
+// alignName is matchName that also returns how the MRZ spells each matched letter, by its index among the runes of text.
+func alignName(text, value string, cut bool) (Agreement, map[int]string) {
 	printed := []rune(text)
 	for _, a := range []Agreement{Confirmed, Similar} {
 		m := nameMatch{printed: printed, value: value, cut: cut, lenient: a == Similar, failed: map[[2]int]bool{}}
 		for i := range printed {
 			if m.startsWord(i) && m.matchFrom(i, 0) {
-				return a
+				return a, m.spelled
 			}
 		}
 	}
-	return ""
+	return "", nil
 }
 
 type nameMatch struct {
@@ -138,6 +125,7 @@ type nameMatch struct {
 	value        string
 	cut, lenient bool
 	failed       map[[2]int]bool
+	spelled      map[int]string // nil until a match is complete
 }
 
 func (m *nameMatch) inWord(i int) bool {
@@ -171,10 +159,16 @@ func (m *nameMatch) matchFrom(i, k int) bool {
 	if !m.inWord(i) {
 		return m.matchFrom(i+1, k)
 	}
-	return slices.ContainsFunc(m.spellings(m.printed[i]), func(s string) bool {
-		rest := m.value[k:]
-		return strings.HasPrefix(rest, s) && m.matchFrom(i+1, k+len(s)) || m.cut && strings.HasPrefix(s, rest)
-	})
+	for _, s := range m.spellings(m.printed[i]) {
+		if rest := m.value[k:]; strings.HasPrefix(rest, s) && m.matchFrom(i+1, k+len(s)) || m.cut && strings.HasPrefix(s, rest) {
+			if m.spelled == nil {
+				m.spelled = map[int]string{}
+			}
+			m.spelled[i] = s
+			return true
+		}
+	}
+	return false
 }
 
 func (m *nameMatch) spellings(r rune) []string {

@@ -27,3 +27,26 @@ func TestHolderQueryWithACutMRZ(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+// The first name of the query is shown. It has no unconfirmed accent, but the reading is screened too.
+func TestHolderQueryWithUnconfirmedAccents(t *testing.T) {
+	for _, c := range []struct {
+		inMRZ, read string
+		want        []string
+	}{
+		{"BOZENA", "BOŽENA", []string{"BOZENA WOŚ", "BOŽENA WOŚ", "BOZENA WOS"}},
+		{"BO", "BOŽENA", []string{"BOZENA WOŚ", "BOŽENA WOŚ", "BO WOS"}},
+	} {
+		d := &document.Document{MRZ: &mrz.Reading{Fields: mrz.Fields{Surname: "WOS", GivenNames: c.inMRZ, NameTruncated: c.inMRZ == "BO"}},
+			Fields: map[string]document.Field{
+				"surname":     {Value: "WOS", Visual: "WOŚ", Agreement: document.Confirmed},
+				"given_names": {Value: c.inMRZ, Visual: c.read, Agreement: document.Confirmed, AccentsUnconfirmed: true},
+			}}
+		if got := HolderQuery(d).Names; !slices.Equal(got, c.want) {
+			t.Errorf("%q, want %q", got, c.want)
+		}
+		if p := printedFields(d); p[0].AccentsUnconfirmed || p[1] != (PrintedField{"given_names", Confirmed, c.inMRZ, c.read, true}) {
+			t.Errorf("%+v", p)
+		}
+	}
+}

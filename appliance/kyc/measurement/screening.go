@@ -49,7 +49,7 @@ func HolderQuery(d *document.Document) match.Query {
 		add("P"+rest, surname)
 	}
 	add(f.GivenNames, f.Surname)
-	q.Births = appendBirth(nil, f.Birth.ISO)
+	q.Names, q.Births = withCertainNameFirst(q.Names, d), appendBirth(nil, f.Birth.ISO)
 	for _, h := range d.OtherHolders() {
 		q.Births = appendBirth(q.Births, h.Birth)
 	}

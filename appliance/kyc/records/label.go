@@ -40,7 +40,7 @@ func (h *History) Current() Identity {
 func identityOf(q match.Query) Identity {
 	i := Identity{Name: q.Names[0]}
 	if i.Name == strings.ToUpper(i.Name) { // documents print names in capitals, which are hard to scan in a list
-		i.Name = cases.Title(language.Und).String(i.Name)
+		i.Name = strings.ReplaceAll(cases.Title(language.Und).String(i.Name), "i\u0307", "i") // İ would keep its dot above the i's own
 	}
 	if len(q.Births) > 0 {
 		i.Birth = q.Births[0].String()

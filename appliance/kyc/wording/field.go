@@ -25,6 +25,8 @@ type Field struct {
 	Sources []document.Source `json:"sources"`
 	// Status is measurement.Confirmed, Conflicting or NotFound, or empty if the sources were not compared.
 	Status string `json:"status,omitempty"`
+	// AccentsUnconfirmed is true if an accent in Printed may be wrong or missing.
+	AccentsUnconfirmed bool `json:"accents_unconfirmed,omitempty"`
 }
 
 // CompareFields returns the fields that a document has, in display order.
@@ -41,7 +43,7 @@ func CompareFields(read map[string]document.Field, printed []measurement.Printed
 			return v.ValueIn(s)
 		}
 		f := Field{Name: name.Code, Label: name.Text, MRZ: in(document.FromMRZ), Printed: in(document.FromPrint), Barcode: in(document.FromBarcode),
-			Chip: in(document.FromChip), Sources: v.Sources}
+			Chip: in(document.FromChip), Sources: v.Sources, AccentsUnconfirmed: v.AccentsUnconfirmed}
 		switch i := slices.IndexFunc(printed, func(p measurement.PrintedField) bool { return p.Field == name.Code }); {
 		case len(v.Differing) > 0:
 			f.Status = measurement.Conflicting
@@ -57,6 +59,9 @@ func CompareFields(read map[string]document.Field, printed []measurement.Printed
 
 // Comparison says how the sources relate.
 func (f Field) Comparison() string {
+	if f.AccentsUnconfirmed && f.Status != measurement.Conflicting {
+		return "– accents unconfirmed"
+	}
 	return lookup([]Label{{measurement.Confirmed, "= confirmed"}, {measurement.Conflicting, "≠ conflicting"}, {measurement.NotFound, "– not found"},
 		{"", "– not compared"}}, f.Status)
 }

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/appliance/kyc/wording"
 	"gatehouse/engine"
+	"gatehouse/engine/document"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -91,7 +92,12 @@ func documentPerson(d *resultDetail) *screenedPerson {
 		return &screenedPerson{strings.Join(c.Names, "; "), strings.Join(c.Births, "; "), strings.Join(c.Nationalities, ", "), strings.Join(c.Documents, "; ")}
 	}
 	all := d.Document.Fields
-	name := func(of string) string { return cmp.Or(all[of].Visual, all[of].Value) }
+	name := func(of string) string {
+		if all[of].AccentsUnconfirmed {
+			return (&document.Document{MRZ: d.Document.MRZ, Fields: all}).SpellName(of)
+		}
+		return cmp.Or(all[of].Visual, all[of].Value)
+	}
 	return &screenedPerson{strings.TrimSpace(name("given_names") + " " + name("surname")), all["birth"].Value, all["nationality"].Value, all["number"].Value}
 }
 

@@ -17,6 +17,7 @@ import (
 	"gatehouse/appliance/kyc/wording"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
+	"gatehouse/engine/document/mrz"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -86,6 +87,7 @@ func (v *requestContext) showSession() error {
 // resultDetail holds the parts of a verification result that the console shows.
 type resultDetail struct {
 	Document struct {
+		MRZ         *mrz.Reading
 		Fields      map[string]document.Field
 		AlsoPrinted []document.Holder `json:"also_printed"`
 	}

@@ -57,6 +57,8 @@ func DescribePrintedFields(w *strings.Builder, fields []measurement.PrintedField
 		text := strings.ReplaceAll(f.Status, "_", " ")
 		if f.Status == measurement.Conflicting {
 			text += fmt.Sprintf(": %q in the MRZ, %q in the printed text", f.MRZ, f.Printed)
+		} else if f.AccentsUnconfirmed {
+			text = fmt.Sprintf("the letters agree, but the accents of %q are unconfirmed", f.Printed)
 		}
 		WriteField(w, OneLine(f.Field), text)
 	}

@@ -273,7 +273,8 @@ func describeResult(r *api.Result) string {
 	}
 	var printed []measurement.PrintedField
 	for _, f := range cli.ValueOr(r.Print, nil) {
-		printed = append(printed, measurement.PrintedField{Field: f.Field, Status: f.Status, MRZ: f.Mrz, Printed: cli.ValueOr(f.Printed, "")})
+		printed = append(printed, measurement.PrintedField{Field: f.Field, Status: f.Status, MRZ: f.Mrz, Printed: cli.ValueOr(f.Printed, ""),
+			AccentsUnconfirmed: cli.ValueOr(f.AccentsUnconfirmed, false)})
 	}
 	cli.DescribePrintedFields(&w, printed)
 	if r.MonitoredCustomer != nil {

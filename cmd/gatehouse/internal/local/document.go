@@ -160,7 +160,9 @@ func (r documentResult) describe() string {
 		}
 	}
 	for _, name := range slices.Sorted(slices.Values(document.PrintedFields())) {
-		if f, ok := r.Fields[name]; m != nil && f.Agreement != "" {
+		if f, ok := r.Fields[name]; m != nil && f.AccentsUnconfirmed {
+			fmt.Fprintf(&w, "  %-14s accents unconfirmed: the printed text was read as %q\n", name, f.Visual)
+		} else if m != nil && f.Agreement != "" {
 			fmt.Fprintf(&w, "  %-14s %s: the printed text says %q\n", name, f.Agreement, f.Visual)
 		} else if ok && m != nil && r.Print != nil {
 			fmt.Fprintf(&w, "  %-14s not found in the printed text\n", name)
@@ -198,6 +200,9 @@ func describeWithoutMRZ(w *strings.Builder, d *document.Document) {
 		}
 		if len(sources) == 1 {
 			sources[0] += " only"
+		}
+		if f.AccentsUnconfirmed {
+			sources = append(sources, "accents unconfirmed")
 		}
 		if f.Value == document.NoExpiry {
 			f.Value = "never"
