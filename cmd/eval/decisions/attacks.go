@@ -44,13 +44,21 @@ func (e *evaluation) attacks(ctx context.Context, people cast) error {
 	return nil
 }
 
+// photocopy sends a copy. Sixteen cases in a row have every combination of camera, toner, thumb and coloured lamp.
 func photocopy(_ context.Context, c *customer, _ person) (sample, error) {
 	document, err := c.draw()
 	if err != nil {
 		return sample{}, err
 	}
 	toner := [...]forgery.Toner{forgery.Grey, forgery.BlackAndWhite}[c.number/2%2]
-	return c.present(forgery.Photocopy(document, toner, c.number))
+	document = forgery.Photocopy(document, toner, c.number)
+	if c.number/4%2 == 1 {
+		document = forgery.AddThumb(document, c.number)
+	}
+	if c.number/8%2 == 1 {
+		document = forgery.AddLamp(document, c.number)
+	}
+	return c.present(document)
 }
 
 func screen(ctx context.Context, c *customer, _ person) (sample, error) {

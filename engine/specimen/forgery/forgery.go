@@ -51,6 +51,8 @@ const (
 	streamForgery = iota + 101
 	streamCopier
 	streamScreen
+	streamThumb
+	streamLamp
 )
 
 func randomStream(seed, which uint64) *rand.Rand { return rand.New(rand.NewPCG(seed, which)) }

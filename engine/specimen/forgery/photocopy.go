@@ -42,3 +42,39 @@ func Photocopy(p *picture.Picture, toner Toner, seed uint64) *picture.Picture {
 	}
 	return out
 }
+
+// AddThumb returns p with a thumb that reaches in from the right edge, above the MRZ. Its skin is anything from pale to dark.
+func AddThumb(p *picture.Picture, seed uint64) *picture.Picture {
+	r := randomStream(seed, streamThumb)
+	w, h := float64(p.Width), float64(p.Height)
+	middle, length, radius := (0.3+0.2*r.Float64())*h, (0.08+0.08*r.Float64())*w, (0.06+0.03*r.Float64())*w
+	dark := r.Float64()
+	skin := [3]float64{235 - 125*dark, 190 - 120*dark, 170 - 120*dark}
+	return recolour(p, func(x, y float64, c int, v float64) float64 {
+		d := math.Hypot((x-w)/length, (y-middle)/radius)
+		cover := min(max(20*(1-d), 0), 1)
+		return v + cover*(skin[c]*(1-0.25*d*d)-v)
+	})
+}
+
+// AddLamp returns p with a pool of pink, yellow or turquoise light on it.
+func AddLamp(p *picture.Picture, seed uint64) *picture.Picture {
+	r := randomStream(seed, streamLamp)
+	x0, y0, radius := r.Float64()*float64(p.Width), r.Float64()*float64(p.Height), (0.2+0.2*r.Float64())*float64(p.Width)
+	lacking, depth := r.IntN(3), 0.2+0.2*r.Float64()
+	return recolour(p, func(x, y float64, c int, v float64) float64 {
+		if c != lacking {
+			return v
+		}
+		return v * (1 - depth*math.Exp(-((x-x0)*(x-x0)+(y-y0)*(y-y0))/(2*radius*radius)))
+	})
+}
+
+// recolour returns a copy of p in which a function has changed the value v of each channel c.
+func recolour(p *picture.Picture, change func(x, y float64, c int, v float64) float64) *picture.Picture {
+	out := picture.New(p.Width, p.Height)
+	for i, v := range p.Pix {
+		out.Pix[i] = clampToByte(change(float64(i/3%p.Width), float64(i/3/p.Width), i%3, float64(v)))
+	}
+	return out
+}
