@@ -1,80 +1,98 @@
 package recapture
 
 import (
+	"math"
 	"math/cmplx"
 	"slices"
 
 	"gatehouse/engine/picture"
 )
 
-// minColourfulness lies between the colourfulness of simulated copies (up to 1.6 %) and that of the palest
-// public specimens (3.4 % or more).
+// minColourfulness is 2.4 times the median of real copies, and a third of that of genuine documents. The palest
+// public specimen comes close to it, as do copies in very dim or strongly coloured light.
 const minColourfulness = 0.02
 
-// colourfulness returns the chroma that toner on paper cannot explain, as a fraction of the paper's
-// brightness.
-//
-// Tinted paper, a coloured lamp and a wrong white balance also add chroma to a copy. That chroma depends on
-// brightness and changes slowly across the page, so it is fitted and removed. The result is a high percentile
-// of the residual, because some genuine cards have no colour except for one flag or chip.
-func colourfulness(p *picture.Picture, pg page) float64 {
-	const (
-		columns, rows = 72, 48 // cells of 1 to 1.5 mm, in which noise averages out
-		cells         = columns * rows
-	)
-	grid := picture.Affine(1.0/columns, 0, 0.5/columns, 0, 1.0/rows, 0.5/rows)
-	small := p.Extract(columns, rows, grid.Then(pg.area), picture.Replicate)
-
-	luma, chroma := make([]float64, cells), make([]complex128, cells)
-	var terms [5][]float64
-	for t := range terms {
-		terms[t] = make([]float64, cells)
-	}
-	for i := range cells {
-		luma[i], chroma[i] = splitLumaChroma(small.Pix[3*i:])
-		l, x, y := luma[i]/255, float64(i%columns)/columns, float64(i/columns)/rows
-		for t, v := range [...]float64{1, l, l * l, l * x, l * y} {
-			terms[t][i] = v
-		}
-	}
-	removeFit(chroma, terms[:])
-
-	rest := make([]float64, cells)
-	for i, c := range chroma {
-		rest[i] = cmplx.Abs(c)
-	}
-	return quantile(rest, 0.995) / max(quantile(luma, 0.9), 1)
+// A pageColours holds the colour of each cell, in fractions of the paper's brightness.
+type pageColours struct {
+	brightness        []float64 // the mean of the channels, because luma nearly vanishes under a blue or purple lamp
+	chroma            plane
+	onFace, inPicture []bool
+	hasEdges          bool // The document's edges are known, so the cells do not reach far beyond them.
 }
 
-// removeFit subtracts from values their least-squares fit by the terms, which it
-// makes orthogonal in place (modified Gram-Schmidt).
-func removeFit(values []complex128, terms [][]float64) {
-	for t, term := range terms {
-		norm := dot(term, term)
-		if norm < 1e-9 { // the earlier terms cover it, as on a page of one brightness
+func samplePage(p *picture.Picture, pg page) pageColours {
+	grid := picture.Affine(1.0/columns, 0, 0.5/columns, 0, 1.0/rows, 0.5/rows).Then(pg.area)
+	small := p.Extract(columns, rows, grid, picture.Replicate)
+	c := pageColours{make([]float64, cells), make(plane, cells), make([]bool, cells), make([]bool, cells), pg.whole != nil}
+	for i := range cells {
+		px := small.Pix[3*i:]
+		c.brightness[i] = (float64(px[0]) + float64(px[1]) + float64(px[2])) / 3
+		_, c.chroma[i] = splitLumaChroma(px)
+		x, y := grid.Apply(float64(i%columns), float64(i/columns))
+		c.onFace[i] = x >= pg.face.X && y >= pg.face.Y && x < pg.face.X+pg.face.W && y < pg.face.Y+pg.face.H
+		c.inPicture[i] = x >= 0 && y >= 0 && x < float64(p.Width) && y < float64(p.Height)
+	}
+	paper := max(quantile(slices.Clone(c.brightness), 0.9), 1)
+	for i := range cells {
+		c.brightness[i] /= paper
+		c.chroma[i] = scaleComplex(c.chroma[i], 1/paper)
+	}
+	return c
+}
+
+// colourfulness returns the chroma that belongs to the print, as a fraction of the paper's brightness. It is that of the
+// most colourful cells, because some genuine cards have no colour except for one flag or chip.
+func (c pageColours) colourfulness() float64 {
+	const (
+		enough = cells / 100 // a square of about 8 mm
+		// Cameras blur and compress chroma, and clip channels, so in coloured light the saturation of a copy varies. The
+		// allowance for that grows with the cast and the print's contrast, and weakens what remains under a strong cast.
+		// Both were set on real copies.
+		bleeding, strongCast = 0.75, 0.3
+	)
+	shown := c.uncovered()
+	rest, cast := c.removeLight(shown)
+	level := localFit(shown, 2)(newPlane(func(i int) complex128 { return complex(c.brightness[i], 0) }))
+	mean := localFit(shown, 1)
+	contrast := mean(newPlane(func(i int) complex128 { return complex(math.Abs(c.brightness[i]-real(level[i])), 0) }))
+	sizes := make([]float64, cells)
+	for i, around := range mean(rest) {
+		if shown[i] == 0 {
 			continue
 		}
-		for _, later := range terms[t+1:] {
-			share := dot(term, later) / norm
-			for i, v := range term {
-				later[i] -= share * v
-			}
-		}
-		var share complex128
-		for i, v := range term {
-			share += values[i] * complex(v/norm, 0)
-		}
-		for i, v := range term {
-			values[i] -= share * complex(v, 0)
-		}
+		strength := cmplx.Abs(cast[i]) + 1e-9
+		v := scaleComplex((rest[i]+around)*cmplx.Conj(cast[i]+1e-9), 0.5/strength) // The real part changes saturation, the other hue.
+		saturation := max(0, math.Abs(real(v))-bleeding*strength*real(contrast[i]))
+		sizes[i] = math.Hypot(saturation/math.Hypot(1, strength*strength/(strongCast*strongCast)), imag(v))
 	}
+	slices.Sort(sizes)
+	return sizes[cells-enough]
 }
 
-func dot(a, b []float64) (sum float64) {
-	for i, v := range a {
-		sum += v * b[i]
+// removeLight returns the chroma that toner on paper cannot explain, and the colour cast of each cell.
+//
+// Tinted paper, lamps and a wrong white balance give a copy chroma that is proportional to its brightness, by a factor
+// that changes slowly across the page. Ink changes the colour from one millimetre to the next. The toner's own tint and
+// the camera's tone curve bend the proportion, but in the same way everywhere, so they are fitted for the whole page.
+func (c pageColours) removeLight(shown []float64) (rest, cast plane) {
+	const reach = 9 // cells: less than a lamp's pool of light, and more than most of a design's figures
+	l := make([]float64, cells)
+	for i := range l {
+		l[i] = c.brightness[i] * shown[i]
 	}
-	return sum
+	castOf := localFit(l, reach, reach)
+	detail := func(v plane) plane {
+		out := castOf(v)
+		for i := range out {
+			out[i] = scaleComplex(v[i], shown[i]) - scaleComplex(out[i], l[i])
+		}
+		return out
+	}
+	rest, cast = detail(c.chroma), castOf(c.chroma)
+	toner := newPlane(func(int) complex128 { return 1 })
+	curve := newPlane(func(i int) complex128 { return scaleComplex(cast[i], l[i]*l[i]) })
+	removeFit(rest, detail(toner), detail(cast), detail(curve))
+	return rest, cast
 }
 
 // quantile returns the q-quantile of values, which it sorts in place.

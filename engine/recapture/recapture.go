@@ -26,19 +26,19 @@ func (s Score) IsSuspect() bool { return s < Threshold }
 
 // Result holds the scores of one picture.
 type Result struct {
-	// NotPhotocopy is low if the page has no colour. A grey scan of a genuine
+	// NotPhotocopy is low if the print has no colour. A grey scan of a genuine
 	// document looks the same.
 	NotPhotocopy Score
 	// Colour is false if the whole picture is grey, as from a scanner that was set
 	// to grey. NotPhotocopy then says nothing about the page.
 	Colour bool
-	// NotScreen is low if a pixel grid or a moiré covers the page.
+	// NotScreen is low if a pixel grid or a moiré covers the page, or a faint one runs across its edge.
 	NotScreen Score
 }
 
 // Examine scores the side of a document that has the portrait; the back of a genuine card may have no colour
-// at all. d is the reading of p, and portrait is the holder's face box in p. They locate the page, so that
-// the background's colour and texture are ignored. Examine returns false if the page is too small to assess:
+// at all. d is the reading of p, and portrait is the holder's face box in p. They locate the page, to tell
+// it from the background's colour and texture. Examine returns false if the page is too small to assess:
 // an MRZ under 270 pixels wide or, on the front of a card, a face under 80.
 func Examine(p *picture.Picture, d *document.Document, portrait face.Box) (Result, bool) {
 	page := locatePage(p, d, portrait)
@@ -46,7 +46,7 @@ func Examine(p *picture.Picture, d *document.Document, portrait face.Box) (Resul
 		return Result{}, false
 	}
 	return Result{
-		NotPhotocopy: marginToScore(colourfulness(p, page) / minColourfulness),
+		NotPhotocopy: marginToScore(samplePage(p, page).colourfulness() / minColourfulness),
 		Colour:       hasColour(p),
 		NotScreen:    marginToScore(1 / periodicity(p, page)),
 	}, true

@@ -50,6 +50,28 @@ func lit(p *picture.Picture, gain func(x, y, channel float64) float64) *picture.
 	return out
 }
 
+// faded returns p with two thirds of its saturation.
+func faded(p *picture.Picture) *picture.Picture {
+	out := picture.New(p.Width, p.Height)
+	for i, v := range p.Pix {
+		out.Pix[i] = byte((2*int(v) + int(p.Pix[i/3*3+1])) / 3)
+	}
+	return out
+}
+
+// onTable lays a page on a grey table, and returns the picture, the page's outline and the face's box.
+func onTable(page *picture.Picture, f face.Box) (*picture.Picture, *document.Document, face.Box) {
+	const margin = 150
+	scene := picture.New(page.Width+2*margin, page.Height+2*margin)
+	scene.Pix = bytes.Repeat([]byte{140}, len(scene.Pix))
+	for y := range page.Height {
+		copy(scene.Pix[3*((y+margin)*scene.Width+margin):], page.Pix[3*y*page.Width:][:3*page.Width])
+	}
+	right, bottom := float64(margin+page.Width), float64(margin+page.Height)
+	f.X, f.Y = f.X+margin, f.Y+margin
+	return scene, &document.Document{Outline: &document.Outline{{margin, margin}, {right, margin}, {right, bottom}, {margin, bottom}}}, f
+}
+
 func TestExamine(t *testing.T) {
 	s, d, portrait := passport(t)
 	grey := forgery.Photocopy(s.Image, forgery.Grey, 1)
@@ -82,13 +104,68 @@ func TestExamine(t *testing.T) {
 	}
 }
 
+func TestPoorLightDoesNotMakeACopy(t *testing.T) {
+	s, _, portrait := passport(t)
+	for name, p := range map[string]*picture.Picture{
+		"a thumb and a pool of light": forgery.AddLamp(forgery.AddThumb(s.Image, 1), 1),
+		"pale and dim":                lit(faded(s.Image), func(_, _, _ float64) float64 { return 0.4 }),
+	} {
+		if got, ok := recapture.Examine(onTable(p, portrait)); !ok || got.NotPhotocopy.IsSuspect() {
+			t.Errorf("%s: got %+v, %v; want no photocopy", name, got, ok)
+		}
+	}
+}
+
+func TestColourThatIsNotPrintedDoesNotHideACopy(t *testing.T) {
+	s, byMRZ, portrait := passport(t)
+	grey := forgery.Photocopy(s.Image, forgery.Grey, 1)
+	for seed := range uint64(2) {
+		thumb := forgery.AddThumb(grey, seed)
+		for name, p := range map[string]*picture.Picture{"thumb": thumb, "lamp": forgery.AddLamp(grey, seed), "both": forgery.AddLamp(thumb, seed)} {
+			inScan, _ := recapture.Examine(p, byMRZ, portrait)
+			inOutline, ok := recapture.Examine(onTable(p, portrait))
+			if !ok || !inScan.NotPhotocopy.IsSuspect() || !inOutline.NotPhotocopy.IsSuspect() {
+				t.Errorf("%s, seed %d: got %+v by the MRZ and %+v by the outline; want photocopies", name, seed, inScan, inOutline)
+			}
+		}
+	}
+}
+
+func TestAFaintPatternCountsOnlyIfItCrossesTheEdge(t *testing.T) {
+	s, _, portrait := passport(t)
+	scene, d, portrait := onTable(s.Image, portrait)
+	scene = specimen.AddNoise(scene, 2)
+	const faint = 0.0035
+	page := image.Rect(int(d.Outline[0][0]), int(d.Outline[0][1]), int(d.Outline[2][0]), int(d.Outline[2][1]))
+	for _, tt := range []struct {
+		name            string
+		inside, outside float64 // the pattern's amplitudes
+		screen          bool
+	}{
+		{"screen", faint, faint, true},
+		{"printed lines", faint, 0, false},
+		{"tablecloth", 0, 0.1, false},
+	} {
+		p := lit(scene, func(x, y, _ float64) float64 {
+			amplitude := tt.outside
+			if image.Pt(int(x), int(y)).In(page) {
+				amplitude = tt.inside
+			}
+			return 0.9 + amplitude*math.Sin(1.9*x+0.4*y)
+		})
+		if got, ok := recapture.Examine(p, d, portrait); !ok || got.NotScreen.IsSuspect() != tt.screen {
+			t.Errorf("%s: got %+v, %v; want screen %v", tt.name, got, ok, tt.screen)
+		}
+	}
+}
+
 func TestExamineFindsASimulatedScreen(t *testing.T) {
 	s, _, _ := passport(t)
 	p, err := forgery.PhotographScreen(t.Context(), s.Image, 1) // a seed whose camera resolves the pixels
 	if err != nil {
 		t.Fatal(err)
 	}
-	got, ok := recapture.Examine(p, readAt(image.Rect(p.Width/6, p.Height*3/4, p.Width*5/6, p.Height*5/6)), face.Box{X: 300, Y: 400, W: 200, H: 260})
+	got, ok := recapture.Examine(p, readAt(image.Rect(p.Width/8, p.Height*3/4, p.Width*7/8, p.Height*7/8)), face.Box{X: 300, Y: 400, W: 200, H: 260})
 	if !ok || !got.NotScreen.IsSuspect() || got.NotPhotocopy.IsSuspect() {
 		t.Errorf("got %+v, %v; want a screen and no photocopy", got, ok)
 	}
@@ -104,6 +181,15 @@ func TestExamineLooksAtThePageOnly(t *testing.T) {
 		}
 	}
 	speck := face.Box{X: portrait.X, Y: portrait.Y, W: 1, H: 1} // too small to locate the page by
+	w, h := float64(s.Image.Width), float64(s.Image.Height)
+	turned := face.Box{X: h - portrait.Y - portrait.H, Y: portrait.X, W: portrait.H, H: portrait.W}
+	shifted := scene.Extract(scene.Width, scene.Height, picture.Identity(), picture.Black)
+	flipped := scene.Mirror()
+	for y := range scene.Height { // The portrait is now next to the cloth.
+		copy(shifted.Pix[3*y*scene.Width:], flipped.Pix[3*(y*scene.Width+s.Image.Width):][:3*s.Image.Width])
+	}
+	mirrored, line := portrait, document.Text{Box: [4]float64{w/2 - 100, portrait.Y + 100, 200, 30}}
+	mirrored.X = w - portrait.X - portrait.W
 	reduced := scene.Resize(scene.Width/2, scene.Height/2)
 	reduced.FullWidth, reduced.FullHeight = scene.Width, scene.Height
 	for _, tt := range []struct {
@@ -115,8 +201,12 @@ func TestExamineLooksAtThePageOnly(t *testing.T) {
 		{"by its MRZ", scene, d, speck},
 		{"apart from the MRZ", scene, readAt(image.Rect(1600, 900, 2900, 1000)), portrait},
 		{"by its portrait", scene, &document.Document{}, portrait},
+		{"by its outline", scene, &document.Document{Outline: &document.Outline{{0, 0}, {w, 0}, {w, h}, {0, h}}}, speck},
+		{"apart from the outline", scene, &document.Document{Outline: &document.Outline{{w, 0}, {2 * w, 0}, {2 * w, h}, {w, h}}}, portrait},
+		{"by its portrait, on its side", scene.Rotate(1), &document.Document{}, turned},
+		{"by its lines, with more room on the cloth", shifted, &document.Document{Text: []document.Text{line, line, line}}, mirrored},
 		{"reduced while decoded", reduced, d, portrait},
-		{"mirrored", scene.Mirror(), &document.Document{Place: d.Place, Mirrored: true}, face.Box{X: float64(scene.Width) - speck.X, Y: speck.Y, W: 1, H: 1}},
+		{"mirrored", flipped, &document.Document{Place: d.Place, Mirrored: true}, face.Box{X: float64(scene.Width) - speck.X, Y: speck.Y, W: 1, H: 1}},
 	} {
 		if got, ok := recapture.Examine(tt.picture, tt.document, tt.portrait); !ok || !got.NotPhotocopy.IsSuspect() {
 			t.Errorf("%s: got %+v, %v; want a photocopy", tt.name, got, ok)
