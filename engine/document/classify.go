@@ -79,12 +79,12 @@ func typeByWords(texts []Text) string {
 // readLayout reads the print of a side without an MRZ, and sets its text and type. The layouts in own are
 // tried before the built-in ones.
 func (r *Reader) readLayout(ctx context.Context, s *side, own []*layout.Layout) (layout.Reading, error) {
-	sheet, err := r.detectUpright(ctx, s.detections)
+	sheet, err := r.detectUpright(ctx, s)
 	if err != nil {
 		return layout.Reading{}, err
 	}
 	s.sheets = append(s.sheets, sheet)
-	if err := sheet.readAll(ctx); err != nil {
+	if err := sheet.readCardLines(ctx); err != nil {
 		return layout.Reading{}, err
 	}
 	s.Type = typeByWords(sheet.texts())
@@ -94,7 +94,7 @@ func (r *Reader) readLayout(ctx context.Context, s *side, own []*layout.Layout) 
 		// Except for a passport card, these have their MRZ on the same page, and a better picture will show it.
 		read = layout.Reading{Outcome: layout.UnknownLayout}
 	case len(read.Fields) > 0:
-		if err := sheet.rereadDoubtfulValues(ctx); err != nil {
+		if err := sheet.rereadDoubtfulValues(ctx, read); err != nil {
 			return layout.Reading{}, err
 		}
 		read = r.layouts.Read(sheet.uprightLines(), own, s.today)

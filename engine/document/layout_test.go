@@ -46,6 +46,7 @@ func TestReadsCardsInAnyPosition(t *testing.T) {
 		{specimen.EULicence, 90, 1.1, document.DrivingLicence},
 		{specimen.USLicence, 188, 1.3, document.DrivingLicence},
 		{specimen.BilingualCard, -20, 2.5, document.IdentityCard},
+		{specimen.CyrillicCard, 3, 1.2, document.Unknown},
 	} {
 		t.Run(string(c.card), func(t *testing.T) {
 			s := drawCardFront(t, c.card)

@@ -1,13 +1,14 @@
 package document
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"slices"
 	"strings"
-	"unicode"
 
 	"gatehouse/engine/document/layout"
+	"gatehouse/engine/picture"
 )
 
 const (
@@ -22,8 +23,12 @@ const (
 
 // detectUpright finds the lines of a document that has no MRZ to give its place. If the document is tilted or
 // small in the picture, its part of the picture is searched again, upright and enlarged.
-func (r *Reader) detectUpright(ctx context.Context, seen *detections) (*sheet, error) {
-	s, err := r.detectTextLines(ctx, seen, nil)
+func (r *Reader) detectUpright(ctx context.Context, on *side) (*sheet, error) {
+	if p := on.detections.p; on.rectified {
+		boxes, err := on.detections.textLines(ctx, r)
+		return r.newUprightSheet(p, slices.DeleteFunc(slices.Clone(boxes), func(b box) bool { return isInMargin(p, b) }), vec{1, 0}), err
+	}
+	s, err := r.detectTextLines(ctx, on.detections, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -40,12 +45,24 @@ func (r *Reader) detectUpright(ctx context.Context, seen *detections) (*sheet, e
 		}
 		right = meanDirection(boxes, right)
 	}
+	return r.newUprightSheet(s.p, boxes, right), nil
+}
+
+// isInMargin reports whether a line of a rectified card's picture belongs to whatever the card lies on.
+func isInMargin(p *picture.Picture, b box) bool {
+	const margin = 0.03 // of the picture's width: about the margin that rectifying leaves
+	w, h := float64(p.Width), float64(p.Height)
+	return min(b.c.x, w-b.c.x, b.c.y, h-b.c.y) < margin*w
+}
+
+// newUprightSheet is like newSheet, but turns the boxes that do not show their direction.
+func (r *Reader) newUprightSheet(p *picture.Picture, boxes []box, right vec) *sheet {
 	for i, b := range boxes {
 		if b.ratio() < squareRatio && math.Abs(b.u.dot(right)) < sidewaysCosine {
 			boxes[i].u, boxes[i].long, boxes[i].short = b.v(), b.short, b.long
 		}
 	}
-	return r.newSheet(s.p, boxes, right), nil
+	return r.newSheet(p, boxes, right)
 }
 
 // isAlong reports whether b is a line of several characters that runs roughly along right.
@@ -83,15 +100,32 @@ func textExtent(boxes []box, right vec) (origin, size vec) {
 	return right.times(x - pad).add(right.normal().times(y - pad)), size.add(vec{2 * pad, 2 * pad})
 }
 
-// rereadDoubtfulValues reads those lines again that may be values and have an uncertain character, and lets the
-// readings vote. No check digit will catch an error in them.
-func (s *sheet) rereadDoubtfulValues(ctx context.Context) error {
-	const most, longest = 10, 32 // lines, bytes
+// readCardLines reads every line. It squeezes the long ones, which cost the most and are mostly headings or captions.
+func (s *sheet) readCardLines(ctx context.Context) error {
+	const longRatio = 12 // A value of 20 capitals is about so many times as wide as it is high.
+	for _, l := range s.lines[:min(len(s.lines), maxSheetLines)] {
+		if l.ratio() > longRatio {
+			if err := s.read(ctx, l, narrowStretch); err != nil {
+				return err
+			}
+		}
+	}
+	return s.readAll(ctx)
+}
+
+// rereadDoubtfulValues reads the names again, and those values and lines of digits that have an uncertain character, and
+// lets the readings vote. No check digit will catch an error in them, and a name can lose a letter without any doubt.
+func (s *sheet) rereadDoubtfulValues(ctx context.Context, read layout.Reading) error {
+	const most, fewDigits = 10, 5 // lines; digits of a date that has lost one
 	n := 0
 	for _, l := range s.legibleLines() {
 		first := l.readings[0]
-		isCaption := strings.ContainsFunc(first.text, unicode.IsLower) && strings.Contains(first.text, "/") && !strings.ContainsAny(first.text, "0123456789")
-		if len(first.alternatives) == 0 || len(first.text) > longest || isCaption || n == most {
+		holds := func(field string) bool {
+			printed := read.Fields[field].Printed
+			return len(printed) > 1 && len(first.text) > 1 && (strings.Contains(first.text, printed) || strings.Contains(printed, first.text))
+		}
+		doubtful := len(first.alternatives) > 0 && (len(digitsOf(first.text)) >= fewDigits || holds(layout.Number))
+		if !doubtful && !holds(layout.Surname) && !holds(layout.GivenNames) || n == most {
 			continue
 		}
 		n++
@@ -99,19 +133,38 @@ func (s *sheet) rereadDoubtfulValues(ctx context.Context) error {
 			return err
 		}
 		votes := &line{readings: slices.Clone(l.readings)}
-		slices.SortStableFunc(l.readings, func(a, b reading) int { return votes.votesFor(b) - votes.votesFor(a) })
+		slices.SortStableFunc(l.readings, func(a, b reading) int { return cmp.Compare(votes.votesFor(b), votes.votesFor(a)) })
 	}
 	return nil
 }
 
-// votesFor counts the readings of a line that have the letters and digits of r.
-func (l *line) votesFor(r reading) (n int) {
+// votesFor weighs the readings of a line that have the letters and digits of r. One sure reading outweighs two unsure ones.
+func (l *line) votesFor(r reading) (weight float64) {
+	const leastDoubt = 0.01 // Scores above 0.99 tell nothing apart.
 	for _, other := range l.readings {
 		if alphanumeric(other.text) == alphanumeric(r.text) {
-			n++
+			weight += 1 / max(1-other.score, leastDoubt)
 		}
 	}
-	return n
+	return weight
+}
+
+// rivals returns the readings of a line that lost the vote narrowly, and the second choices of an unsure one.
+func (l *line) rivals() (texts []string) {
+	const (
+		clearVote = 4   // times the rival's weight. A year that was misread by 20 years won by 2.5.
+		unsure    = 0.9 // the score of ten characters of which two are a toss-up
+	)
+	best := l.readings[0]
+	for _, r := range l.readings[1:] {
+		if alphanumeric(r.text) != alphanumeric(best.text) && clearVote*l.votesFor(r) > l.votesFor(best) {
+			texts = append(texts, r.text)
+		}
+	}
+	if best.score < unsure {
+		texts = append(texts, best.alternatives...)
+	}
+	return texts
 }
 
 // uprightLines returns the lines that were read, legible or not, in the document's own frame and in original pixels.
@@ -122,7 +175,7 @@ func (s *sheet) uprightLines() []layout.Line {
 		if len(l.readings) > 0 && math.Abs(l.u.dot(s.right)) > sidewaysCosine {
 			x, y := l.c.dot(s.right)-l.long/2, l.c.dot(s.right.normal())-l.short/2
 			best := l.readings[0]
-			out = append(out, layout.Line{Text: best.text, Score: best.score, Disputed: l.votesFor(best) < len(l.readings),
+			out = append(out, layout.Line{Text: best.text, Score: best.score, Rivals: l.rivals(),
 				X: k * x, Y: k * y, W: k * l.long, H: k * l.short})
 		}
 	}

@@ -25,6 +25,7 @@ const (
 	SpanishCard   Card = "spanish-card"   // captions in capitals, month names and the parents
 	PolishCard    Card = "polish-card"    // Polish captions only, and the parents' names
 	TableCard     Card = "table-card"     // Indonesian captions beside the values, one name and no expiry
+	CyrillicCard  Card = "cyrillic-card"  // each name in Cyrillic above its Latin spelling, and captions in both scripts
 )
 
 // cardText is a text on a card. Its value has placeholders such as {surname}.
@@ -66,6 +67,10 @@ var cardDesigns = map[Card]cardDesign{
 	TableCard: {"KARTU IDENTITAS", "02-01-2006", 17, []cardText{
 		{44, 13, "Nomor kartu", ": {number}"}, {44, 18, "Nama", ": {given} {surname}"}, {44, 23, "Tanggal lahir", ": {birth}"},
 		{44, 28, "Nama ibu", ": SITI AMINAH"}, {44, 33, "Alamat", ": JL ANYDER 12"}, {44, 38, "Sah sehingga", ": SEUMUR HIDUP"}}},
+	CyrillicCard: {"ЛИЧНА КАРТА", "02.01.2006", 0, []cardText{
+		{28, 13, "Фамилия / Surname", "{фамилия}"}, {28, 16.2, "", "{surname}"}, {28, 23.5, "Име / Given names", "{име}"}, {28, 26.7, "", "{given}"},
+		{28, 34, "Дата на раждане / Date of birth", "{birth}"}, {66, 34, "Пол / Sex", "{sex}"},
+		{28, 41, "№ на документа / Document No", "{number}"}, {60, 41, "Валидност / Expiry", "{expiry}"}}},
 }
 
 // Cards returns the designs that DrawCard draws.
@@ -136,7 +141,19 @@ func (d cardDesign) placeholders(f mrz.Fields, today time.Time) *strings.Replace
 	}
 	issued := today.AddDate(-1, 0, 0).Format(time.DateOnly)
 	return strings.NewReplacer("{surname}", strings.ToUpper(f.Surname), "{given}", strings.ToUpper(f.GivenNames), "{number}", f.Number,
+		"{фамилия}", inCyrillic(f.Surname), "{име}", inCyrillic(f.GivenNames),
 		"{sex}", cmp.Or(f.Sex, "X"), "{birth}", date(f.Birth.ISO), "{expiry}", date(f.Expiry.ISO), "{issued}", date(min(issued, f.Expiry.ISO)))
+}
+
+// inCyrillic spells a name in Cyrillic capitals, letter by letter.
+func inCyrillic(name string) string {
+	alphabet := []rune("АБЦДЕФГХИЙКЛМНОПКРСТУВВХЫЗ")
+	return strings.Map(func(r rune) rune {
+		if r < 'A' || r > 'Z' {
+			return r
+		}
+		return alphabet[r-'A']
+	}, mrz.Transliterate(name))
 }
 
 func (c *canvas) drawCardText(l *layout, d cardDesign, values *strings.Replacer) error {

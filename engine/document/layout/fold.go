@@ -88,7 +88,11 @@ func tolerance(n int) int {
 // match compares a phrase with the words that start at byte at of the key. It returns their end and the
 // number of errors, or an end of 0.
 func (f folded) match(phrase string, at int) (end, errs int) {
-	limit := tolerance(len(phrase))
+	return f.matchWithin(phrase, at, tolerance(len(phrase)))
+}
+
+// matchWithin is like match, but allows up to limit errors.
+func (f folded) matchWithin(phrase string, at, limit int) (end, errs int) {
 	text := f.key[at:min(len(f.key), at+len(phrase)+limit)]
 	endsWord := func(i int) bool {
 		const unmistakable = 10 // letters
@@ -100,7 +104,7 @@ func (f folded) match(phrase string, at int) (end, errs int) {
 	if limit == 0 || len(text) < len(phrase)-limit {
 		return 0, 0
 	}
-	var cells [2*maxPhrase + 4]int
+	var cells [3 * maxPhrase]int
 	row := cells[:len(text)+1] // edit distances between the phrase so far and each prefix of text
 	for j := range row {
 		row[j] = j

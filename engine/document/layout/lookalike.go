@@ -1,6 +1,7 @@
 package layout
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -9,14 +10,42 @@ import (
 // lookAlikes holds the Latin capitals that the recogniser reads for Cyrillic and Greek ones.
 const lookAlikes = "ABCEHIKMNOPRTXY"
 
-// hasOnlyForeignNames reports whether a card with numbered fields prints its names only in Cyrillic or Greek. The
+// isForeignTwin reports whether s prints in Cyrillic or Greek the name that the line next to it has in Latin script.
+func (p *page) isForeignTwin(s, latin *segment) bool {
+	width := (latin.right() - latin.left()) / (s.right() - s.left())
+	if len(p.candidates(latin, Surname)) == 0 || width < 0.65 || width > 1.6 || !adjoins(s, latin) {
+		return false
+	}
+	key, latinKey := fold(s.text()).key, fold(latin.text()).key
+	lostLetters := float64(len(key))*width < 0.65*float64(len(latinKey))
+	return len(p.candidates(s, Surname)) == 0 || isLookAlike(key) && (s.line.isUnsure() || lostLetters) || soundsLike(key, latinKey)
+}
+
+func isLookAlike(key string) bool { return strings.Trim(key, lookAlikes) == "" }
+
+// soundsLike reports whether the look-alikes of a Cyrillic or Greek name spell most of a Latin one, as BEPA does VERA.
+func soundsLike(foreign, latin string) bool {
+	sounds := map[byte]string{'B': "BV", 'C': "SC", 'H': "NI", 'N': "INYPL", 'P': "R", 'R': "AG", 'X': "HZ", 'Y': "UYC", 'W': "S", 'U': "CT"}
+	common := make([]int, len(latin)+1) // lengths of the longest common subsequence with each prefix of latin
+	for _, f := range []byte(foreign) {
+		for j, diagonal := 0, 0; j < len(latin); j++ {
+			if strings.IndexByte(cmp.Or(sounds[f], string(f)), latin[j]) >= 0 {
+				diagonal++
+			}
+			diagonal, common[j+1] = common[j+1], max(diagonal, common[j], common[j+1])
+		}
+	}
+	return strings.Trim(foreign, lookAlikes+"UWJ") == "" && 3*common[len(latin)] >= 2*max(len(foreign), len(latin)-1)
+}
+
+// hasOnlyForeignNames reports whether a card prints its names only in Cyrillic or Greek. The
 // recogniser drops some letters of those scripts and reads the rest as Latin ones. Look-alikes alone prove nothing,
 // as EMMA has no other letters, so the card must also have lines that lost letters although its dates are sharp.
 // titled says that a title in Latin script was read.
 func (p *page) hasOnlyForeignNames(lines []Line, titled bool) bool {
 	const fewUnread = 2
 	isSharp := func(field string) bool { return p.found[field].in != nil && p.found[field].in.line.Score >= sureScore }
-	if len(p.labels) == 0 || !p.hasMark(Surname) && !p.hasMark(GivenNames) || p.countCaptions() >= fewCaptions ||
+	if len(p.labels) > 0 && (!p.hasMark(Surname) && !p.hasMark(GivenNames) || p.countCaptions() >= fewCaptions) ||
 		!slices.ContainsFunc([]string{Birth, Issued, Expiry}, isSharp) {
 		return false
 	}
@@ -26,8 +55,13 @@ func (p *page) hasOnlyForeignNames(lines []Line, titled bool) bool {
 			continue
 		}
 		// A transliteration follows a slash, or stands below the line that has the field's number.
-		transliterated := strings.Contains(c.Printed, "/") || c.in.owner != nil && !sameRow(c.in, c.in.owner)
-		if transliterated || strings.Trim(fold(c.Value.Value).key, lookAlikes+"Z") != "" {
+		transliterated := strings.Contains(c.Printed, "/") || len(p.labels) > 0 && c.in.owner != nil && !sameRow(c.in, c.in.owner)
+		for _, direction := range []float64{-1, 1} {
+			twin := p.nextValue(c.in, direction)
+			transliterated = transliterated || len(p.labels) == 0 && twin != nil && p.isForeignTwin(twin, c.in)
+		}
+		latin := countFunc(fold(c.Value.Value).key, func(r rune) bool { return !strings.ContainsRune(lookAlikes+"Z", r) })
+		if transliterated || latin > 1 || latin == 1 && (len(p.labels) > 0 || !c.in.line.isUnsure()) {
 			return false
 		}
 	}
@@ -36,9 +70,12 @@ func (p *page) hasOnlyForeignNames(lines []Line, titled bool) bool {
 	}
 	unread := 0
 	for _, l := range lines {
-		if l.isUnread() {
+		if l.isUnread() && !p.isSmall(&l) {
 			unread++
 		}
+	}
+	if len(p.labels) == 0 && p.found[Surname].in == nil && p.found[GivenNames].in == nil {
+		unread-- // A signature and an emblem are no proof.
 	}
 	return unread >= fewUnread
 }

@@ -84,15 +84,16 @@ func (p *page) findUnmarkedNames(street *segment) {
 	given, hasGiven := p.found[GivenNames]
 	_, hasName := p.found[fullName]
 	switch {
-	case hasName || hasSurname && hasGiven:
+	case hasName && !hasSurname && !hasGiven && len(p.labels) == 0 && p.names == "":
+		p.divideName()
+	case hasName:
+	case len(p.labels) == 0 && p.names != whole && (hasSurname || hasGiven || p.above == "" && p.names == ""):
+		p.findNamesInColumn()
+	case hasSurname && hasGiven:
 	case hasSurname && len(p.labels) > 0:
 		p.takeName(GivenNames, p.nextLine(surname.in, 1, reach))
 	case hasGiven && len(p.labels) > 0:
 		p.takeName(Surname, p.nextLine(given.in, -1, reach))
-	case hasSurname && !p.hasMark(GivenNames):
-		p.takeName(GivenNames, p.acrossCaption(surname.in, 1))
-	case hasGiven && !p.hasMark(Surname):
-		p.takeName(Surname, p.acrossCaption(given.in, -1))
 	case !hasSurname && !hasGiven && p.above != "":
 		anchor := street
 		if p.above == Birth {
@@ -104,21 +105,6 @@ func (p *page) findUnmarkedNames(street *segment) {
 	}
 }
 
-// acrossCaption returns the text in the style of s that is one smaller line away from it, below for a direction
-// of 1 and above for -1, if no caption announces it.
-func (p *page) acrossCaption(s *segment, direction float64) *segment {
-	between := p.stacked(s, direction, maxBelow)
-	if between == nil || between.height() > s.height() || isInCapitals(between.text()) && between.line.Score >= sureScore && !between.isMark() ||
-		direction > 0 && between.isMark() && between.field != translation {
-		return nil
-	}
-	o := p.stacked(between, direction, maxBelow)
-	if o == nil || !isSameStyle(o, s) {
-		return nil
-	}
-	return o
-}
-
 // isSameStyle reports whether two texts are aligned and alike in size and case.
 func isSameStyle(a, b *segment) bool {
 	return math.Abs(a.left()-b.left()) < maxIndent*a.height() && math.Abs(a.height()/b.height()-1) < 0.35 && isInCapitals(a.text()) == isInCapitals(b.text())
@@ -127,17 +113,13 @@ func isSameStyle(a, b *segment) bool {
 // latinLine returns the line below s if it repeats in Latin script the name that s has in Cyrillic or Greek. The
 // recogniser reads those scripts as the Latin letters that look like them, or not at all.
 func (p *page) latinLine(s *segment, field string) *segment {
-	if !isName(field) || s.isMark() || field == Surname && !p.hasMark(GivenNames) {
+	if !isName(field) || s.isMark() || field == Surname && !p.hasMark(GivenNames) && len(p.labels) > 0 {
 		return nil
 	}
-	next := p.nextLine(s, 1, maxLeading)
-	if next == nil || len(p.candidates(next, field)) == 0 || math.Abs((next.right()-next.left())/(s.right()-s.left())-1) > 0.35 {
-		return nil
+	if next := p.nextLine(s, 1, maxLeading); next != nil && p.isForeignTwin(s, next) {
+		return next
 	}
-	if len(p.candidates(s, field)) > 0 && (!s.line.isUnsure() || strings.Trim(fold(s.text()).key, lookAlikes) != "") {
-		return nil
-	}
-	return next
+	return nil
 }
 
 // takeNamesAbove takes the one or two lines above an anchor as the holder's name.
@@ -181,11 +163,11 @@ func (p *page) joinNameLines() {
 			continue
 		}
 		s := p.nextLine(c.in, 1, maxLeading)
-		if s == nil || math.Abs(s.height()/c.in.height()-1) > 0.3 {
+		if s == nil || !adjoins(s, c.in) || math.Abs(s.height()/c.in.height()-1) > 0.3 {
 			continue
 		}
 		more := p.candidates(s, field)
-		if len(more) == 0 || fold(more[0].Value.Value).key == fold(c.Value.Value).key && field == Surname && !p.isGivenMissing() { // a transliteration
+		if len(more) == 0 || !p.isGivenMissing() && (p.isForeignTwin(s, c.in) || field == Surname && fold(s.text()).key == fold(c.Value.Value).key) {
 			continue
 		}
 		s.owner = c.in.owner

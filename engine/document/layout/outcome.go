@@ -8,6 +8,9 @@ import (
 // fewForeign is the number of letters of another script that a pattern is not misread as.
 const fewForeign = 6
 
+// fewDigits is the number of digits that a date or a document's number has at least.
+const fewDigits = 6
+
 // fewCaptions is the number of captions that other text is not misread as.
 const fewCaptions = 2
 
@@ -16,13 +19,12 @@ func (p *page) outcome(r Reading, lines []Line) Outcome {
 	const (
 		fewLines   = 3
 		clearScore = 0.9
-		fewDigits  = 6 // of a date or a number
 	)
 	has := func(field string) bool { return r.Fields[field].Value != "" }
 	if has(Surname) && (has(Birth) || has(Number)) {
 		return Found
 	}
-	lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.W < 2*l.H })
+	lines = slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.W < 2*l.H || p.isSmall(&l) && l.Score < clearScore })
 	var latin, foreign, clear, numbers int
 	for _, l := range lines {
 		if l.Score < clearScore {

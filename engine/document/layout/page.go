@@ -13,7 +13,10 @@ import (
 type page struct {
 	*rules
 	segments  []*segment // from top to bottom
+	unread    []*segment // whole lines that are illegible
+	valueSize typeSize
 	countries countries
+	country   string // the issuer, if it is known
 	today     time.Time
 	found     map[string]candidate
 

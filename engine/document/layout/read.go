@@ -30,10 +30,15 @@ func (c *Catalogue) Read(lines []Line, own []*Layout, today time.Time) Reading {
 	legible := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Score < minLegible })
 	all := slices.Concat(own, c.layouts)
 	l := all[slices.IndexFunc(all, func(l *Layout) bool { return l.applies(legible) })] // The last one always applies.
-	p := &page{rules: c.rulesOf(l), countries: c.countries, today: today, found: map[string]candidate{}}
+	p := &page{rules: c.rulesOf(l), countries: c.countries, today: today, valueSize: valueSizeOf(legible), found: map[string]candidate{}}
 	for i := range legible {
 		legible[i].Text = strings.NewReplacer("：", ":", "／", "/", "，", ",", "（", "(", "）", ")").Replace(legible[i].Text)
-		p.segments = append(p.segments, p.split(&legible[i])...)
+		p.segments = append(p.segments, p.markGarbled(&legible[i], p.split(&legible[i]))...)
+	}
+	for i, l := range lines {
+		if l.Score < minLegible || fold(l.Text).key == "" {
+			p.unread = append(p.unread, &segment{line: &lines[i], to: len(l.Text)})
+		}
 	}
 	r := p.read()
 	r.Layout, r.Outcome = l.Name, p.outcome(r, lines)
@@ -56,11 +61,11 @@ func (p *page) read() Reading {
 		}
 	}
 	r := Reading{Type: cmp.Or(p.kind, p.typeByTitle()), Issuer: cmp.Or(p.issuer, p.issuerByHeading()), OneSided: p.oneSided, Fields: map[string]Value{}}
-	country := r.Issuer
+	p.country = r.Issuer
 	if p.issuer == "" && p.dates == monthFirst && slices.ContainsFunc(p.segments, hasZIPCode) {
-		country, r.Issuer = "USA", cmp.Or(r.Issuer, "USA")
+		p.country, r.Issuer = "USA", cmp.Or(r.Issuer, "USA")
 	}
-	p.chooseDateOrder(country)
+	p.chooseDateOrder(p.country)
 	p.resolveNameCaptions()
 	p.readMarks()
 	p.findUnmarkedDates()
@@ -69,6 +74,9 @@ func (p *page) read() Reading {
 	p.splitName()
 	p.findUnmarkedNumber()
 	p.dropImpossibleDates()
+	maps.DeleteFunc(p.found, func(field string, c candidate) bool {
+		return (isDate(field) || field == Number) && p.isContested(field, c)
+	})
 	if p.mask {
 		r.masked = p.patterns[Number]
 	}
@@ -134,13 +142,14 @@ func (p *page) readMarks() {
 // if the other dates leave no doubt.
 func (p *page) findUnmarkedDates() {
 	const (
-		youngest = 14 // years from a birth to the next date
-		most     = 4  // The back of a licence has a table of dates.
+		youngest    = 14 // years from a birth to the next date
+		longestCard = 16 // years. Identity cards are valid for up to 15, and licences may be for longer.
+		most        = 4  // The back of a licence has a table of dates.
 	)
 	var dates []candidate
 	for _, s := range p.segments {
 		for _, c := range p.candidates(s, Expiry) {
-			if d := p.findDates(c.Printed); len(d) == 1 && !d[0].loose {
+			if d := p.findDates(c.Printed); len(d) == 1 && (!d[0].loose || c.Printed == s.line.Text && strings.ContainsAny(c.Printed, " .")) {
 				if d[0].year < 100 && c.Value.Value > p.today.AddDate(youngest+1, 0, 1).Format(time.DateOnly) {
 					c.Value.Value = "19" + c.Value.Value[2:]
 				}
@@ -157,7 +166,7 @@ func (p *page) findUnmarkedDates() {
 	take := func(field string, c candidate) {
 		_, has := p.found[field]
 		taken := slices.ContainsFunc([]string{Birth, Issued, Expiry}, func(f string) bool { return p.found[f].Value.Value == c.Value.Value })
-		if !has && !taken && (c.in.owner == nil || c.in.owner.field != other || c.in.owner.isLabel) {
+		if !has && !taken && (!c.in.isClaimed() || c.in.owner.field != other || c.in.owner.isLabel || c.in.owner.left() > c.in.xAt(c.to)-c.in.height()) {
 			p.found[field] = c
 		}
 	}
@@ -165,7 +174,12 @@ func (p *page) findUnmarkedDates() {
 	first, last := dates[0], dates[len(dates)-1]
 	born, _ := time.Parse(time.DateOnly, first.Value.Value)
 	grown := born.AddDate(youngest, 0, 0).Format(time.DateOnly)
-	if len(dates) >= 3 && grown <= dates[1].Value.Value || len(dates) == 1 && p.lifelong && p.above == Birth && grown < today {
+	// With fewer dates, the first might be that of the issue, unless it is earlier than a card's validity allows.
+	expired := born.AddDate(longestCard, 0, 0).Format(time.DateOnly)
+	switch {
+	case len(dates) >= 3 && grown <= dates[1].Value.Value,
+		len(dates) == 2 && len(p.labels) == 0 && expired < min(last.Value.Value, today),
+		len(dates) == 1 && (p.lifelong && p.above == Birth && grown < today || len(p.labels) == 0 && born.AddDate(2*longestCard, 0, 0).Before(p.today)):
 		take(Birth, first)
 	}
 	_, hasBirth := p.found[Birth]
@@ -176,6 +190,7 @@ func (p *page) findUnmarkedDates() {
 
 // findUnmarkedNumber takes the only text that has the form of the number and no mark, or else the personal number.
 func (p *page) findUnmarkedNumber() {
+	const longestNumber = 9 // characters that Doc 9303 gives a document's number. Most personal numbers have more.
 	if _, ok := p.found[Number]; ok {
 		return
 	}
@@ -183,17 +198,21 @@ func (p *page) findUnmarkedNumber() {
 		pattern := p.anywhere[field]
 		found := map[string]candidate{}
 		for _, s := range p.segments {
-			if pattern == nil || s.isMark() || s.owner != nil && s.owner.field != field && p.patterns[field] == nil || s.prev != nil && s.prev.field == other {
+			if pattern == nil || s.isMark() || s.isClaimed() && s.owner.field != field && p.patterns[field] == nil || s.prev != nil && s.prev.field == other {
 				continue
 			}
 			for _, at := range p.findNumbers(s.text(), pattern) {
 				printed := s.text()[at.from:at.to]
 				// Without a pattern of its own, the number must stand alone.
-				alone := at.value == fold(s.line.Text).key && countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1
+				alone := at.value == fold(s.line.Text).key && countFunc(printed, unicode.IsDigit) > 2 && len(p.findNumbers(printed, nil)) == 1 &&
+					len(p.findDates(printed)) == 0
 				if p.patterns[field] != nil || alone {
 					found[at.value] = candidate{Value: Value{at.value, printed, p.patterns[field] == nil || s.line.isUnsure()}, in: s}
 				}
 			}
+		}
+		if len(found) > 1 && p.patterns[field] == nil && len(p.labels) == 0 {
+			maps.DeleteFunc(found, func(number string, _ candidate) bool { return len(number) > longestNumber })
 		}
 		for _, c := range found {
 			if _, has := p.found[field]; !has && len(found) == 1 && c.in.line.Score >= minScore {

@@ -10,16 +10,24 @@ import (
 
 var today = time.Date(2026, 11, 24, 0, 0, 0, 0, time.UTC)
 
-// linesOf turns a drawing of a card into lines. Two spaces separate the lines of a row, and a leading ~ marks
-// one as illegible.
+// linesOf turns a drawing of a card into lines. Two spaces separate the lines of a row, a leading ~ marks
+// one as illegible, and a leading ^ as small. A rival reading follows a tilde.
 func linesOf(card string) (lines []Line) {
 	for y, row := range strings.Split(strings.ReplaceAll(card, "\t", ""), "\n") {
 		for _, at := range regexp.MustCompile(`\S+( \S+)*`).FindAllStringIndex(row, -1) {
 			text, illegible := strings.CutPrefix(row[at[0]:at[1]], "~")
+			text, small := strings.CutPrefix(text, "^")
+			text, rival, hasRival := strings.Cut(text, "~")
 			l := Line{Text: text, Score: 0.99, X: 10 * float64(utf8.RuneCountInString(row[:at[0]])), Y: 24 * float64(y),
 				W: 10 * float64(utf8.RuneCountInString(text)), H: 20}
 			if illegible {
 				l.Score = 0.55
+			}
+			if small {
+				l.Y, l.W, l.H = l.Y+6, l.W/2, 13
+			}
+			if hasRival {
+				l.Rivals = []string{rival}
 			}
 			lines = append(lines, l)
 		}

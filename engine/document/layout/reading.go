@@ -5,12 +5,12 @@ import "regexp"
 // Line is one printed line. Its box is in any unit, with the document upright.
 type Line struct {
 	Text       string
-	Score      float64 // mean probability of its characters
-	Disputed   bool    // another crop of the line was read differently
+	Score      float64  // mean probability of its characters
+	Rivals     []string // other readings of the line that may be the right one
 	X, Y, W, H float64
 }
 
-func (l *Line) isUnsure() bool { return l.Disputed || l.Score < sureScore }
+func (l *Line) isUnsure() bool { return len(l.Rivals) > 0 || l.Score < sureScore }
 
 // Outcome says how much of a picture could be read.
 type Outcome string

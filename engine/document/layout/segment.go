@@ -24,16 +24,27 @@ type segment struct {
 func (s *segment) text() string { return s.line.Text[s.from:s.to] }
 func (s *segment) isMark() bool { return s.field != "" }
 
+// isClaimed reports whether a text is the value of a mark, unless that is an unsure caption of no field of the holder's.
+func (s *segment) isClaimed() bool {
+	return s.owner != nil && (s.owner.field != other || s.owner.isLabel || !s.owner.line.isUnsure())
+}
+
 // xAt estimates where a byte of the line is printed.
 func (s *segment) xAt(offset int) float64 {
 	t := s.line.Text
-	return s.line.X + s.line.W*float64(utf8.RuneCountInString(t[:offset]))/float64(utf8.RuneCountInString(t))
+	return s.line.X + s.line.W*float64(utf8.RuneCountInString(t[:offset]))/float64(max(utf8.RuneCountInString(t), 1))
 }
 
 func (s *segment) left() float64   { return s.xAt(s.from) }
-func (s *segment) right() float64  { return s.xAt(s.to) }
 func (s *segment) height() float64 { return s.line.H }
 func (s *segment) middle() float64 { return s.line.Y + s.line.H/2 }
+
+func (s *segment) right() float64 {
+	if s.to == len(s.line.Text) {
+		return s.line.X + s.line.W
+	}
+	return s.xAt(s.to)
+}
 
 // separators stand between the languages of a caption.
 const separators = "/|•·\\"
@@ -120,6 +131,9 @@ func translationLength(text string) int {
 	}
 	if colon := strings.Index(rest, ":"); colon >= 0 {
 		return len(text) - len(rest) + colon
+	}
+	if m := valueAfterCaption.FindStringSubmatch(rest); m != nil {
+		return len(text) - len(rest) + len(m[2])
 	}
 	for _, word := range wordPattern.FindAllStringIndex(rest, -1) {
 		if w := rest[word[0]:word[1]]; countFunc(w, unicode.IsDigit) > 1 && countFunc(w, unicode.IsLower) == 0 {
@@ -220,7 +234,7 @@ func (s *segment) isCaptionInContext(n int, leads bool) bool {
 	return n >= 3 && (unicode.IsDigit(first) || countFunc(before, unicode.IsDigit) > 0 || s.field == Sex) || n >= 5 && countFunc(s.text(), unicode.IsLower) > 0
 }
 
-var labelInText = regexp.MustCompile(`(?i)^(1 ?[,.] ?2\b|4 ?\(?[a-e]\)?|4[68][.,]|[1-9][0-9]?[a-e]\b|[1-9][0-9]?|^[Il|][.,])[.,:)]?`)
+var labelInText = regexp.MustCompile(`(?i)^(1 ?[,.] ?2\b|4 ?\(?[a-e]\)?|4[68][.,]|[1-9][0-9]?[a-e]\b|[1-9][0-9]?|^[Il|Z][.,])[.,:)]?`)
 
 // findLabels adds the field numbers of a line to its captions, in order.
 func (r *rules) findLabels(l *Line, marks []*segment) []*segment {
@@ -241,7 +255,7 @@ func (r *rules) findLabels(l *Line, marks []*segment) []*segment {
 			continue
 		}
 		printed := string(labelInText.Find(t[at:]))
-		label := strings.NewReplacer("48.", "4a", "48,", "4a", "46.", "4b", "46,", "4b", "1,2", "1,2", "1.2", "1,2", "i", "1", "l", "1", "|", "1",
+		label := strings.NewReplacer("48.", "4a", "48,", "4a", "46.", "4b", "46,", "4b", "1,2", "1,2", "1.2", "1,2", "i", "1", "l", "1", "|", "1", "z", "2",
 			"(", "", ")", "", ".", "", ",", "", ":", "").Replace(strings.ToLower(strings.ReplaceAll(printed, " ", "")))
 		field := r.labels[label]
 		if field == "" || !isLabelInContext(printed, string(t[at+len(printed):]), field, at == 0) {
@@ -268,5 +282,5 @@ func isLabelInContext(printed, rest, field string, startsLine bool) bool {
 	case startsLine:
 		return dotted || apart || (field == Surname || field == GivenNames) && countFunc(rest, unicode.IsDigit) == 0
 	}
-	return dotted && (apart || field == Number || !isDigit(rest[0])) || strings.HasPrefix(strings.TrimSpace(rest), "#") && field != other
+	return dotted && (apart || field == Number || !isDigit(rest[0])) || strings.HasPrefix(strings.TrimSpace(rest), "#") && (field != other || rest[0] == '#')
 }

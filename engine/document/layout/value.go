@@ -63,6 +63,21 @@ func (p *page) candidates(s *segment, field string) []candidate {
 	return found
 }
 
+// isContested reports whether a rival reading of its line has another value of the same form in the place of c.
+func (p *page) isContested(field string, c candidate) bool {
+	values := func(text string) (all []string) {
+		for _, o := range p.candidates(&segment{line: &Line{Text: text, Score: 1}, to: len(text)}, field) {
+			all = append(all, strings.NewReplacer("O", "0", "I", "1").Replace(fold(o.Value.Value).key))
+		}
+		return all
+	}
+	own := values(c.Printed)
+	return len(own) == 1 && slices.ContainsFunc(c.in.line.Rivals, func(rival string) bool {
+		others := values(rival)
+		return !slices.Contains(others, own[0]) && slices.ContainsFunc(others, func(o string) bool { return len(o) == len(own[0]) })
+	})
+}
+
 // numberForm matches groups that have a digit, after at most two short groups of letters and before a check letter.
 var numberForm = regexp.MustCompile(`(?:^|[^\pL\d])((?:[A-Z]{1,3}[- ]){0,2}[A-Z]*\d[A-Z\d]*(?:(?:[-./]| ?- ?| )[A-Z]*\d[A-Z\d]*|-[A-Z]+)*` +
 	`(?: [A-EG-LN-Z]$)?)(?:$|[^\pL\d])`)
@@ -76,6 +91,9 @@ type printedNumber struct {
 
 // ambiguousLetter matches an O or I that may be a digit.
 var ambiguousLetter = regexp.MustCompile(`[OI]\d|\d[OI]`)
+
+// letterAsZero matches a zero in front of a letter, at the start of a number.
+var letterAsZero = regexp.MustCompile(`\b([A-Z]?)0([A-Z])`)
 
 // findNumbers returns the numbers in a text that match pattern, or all if it is nil. A pattern also decides
 // whether an O is a zero.
@@ -91,7 +109,9 @@ func (p *page) findNumbers(text string, pattern *regexp.Regexp) (found []printed
 		}
 	}
 	if !pattern.Match(t) && pattern != numberForm && countFunc(text, unicode.IsDigit) > 2 {
-		t = bytes.ReplaceAll(t, []byte("O"), []byte("0"))
+		if t = bytes.ReplaceAll(t, []byte("O"), []byte("0")); !pattern.Match(t) {
+			t = letterAsZero.ReplaceAll(t, []byte("${1}O$2"))
+		}
 	}
 	for _, m := range pattern.FindAllSubmatchIndex(t, -1) {
 		key := fold(string(t[m[2]:m[3]])).key
@@ -132,20 +152,22 @@ func (p *page) sexOf(text string) string {
 }
 
 var (
-	// namePrefix matches what stands in front of a name: punctuation, or a note's mark such as [a] or 1.
-	namePrefix = regexp.MustCompile(`^[\s:.,*>]*(?:[\[(]a[\])]?|a[\])]|[12]\.)?[\s:.,*>]*`)
+	// namePrefix matches what stands in front of a name: punctuation, or a note's mark such as [a] or 1., which may be misread as a small letter.
+	namePrefix = regexp.MustCompile(`^[\s:.,*>'"]*(?:[\[(]a[\])]?|a[\])]|[12]\.|[a-z][. ])?[\s:.,*>]*`)
 	nameForm   = regexp.MustCompile(`^\p{Latin}[\p{Latin}\pM '’.,-]*$`)
 )
 
 // nameOf returns a text as a name in capitals, or "" if it cannot be one.
 func (p *page) nameOf(text string) string {
-	if before, latin, ok := strings.Cut(text, "/"); ok && isInCapitals(latin) && len(before) > 2 && len(latin) > 2 { // two scripts
-		text = latin
+	if first, second, ok := strings.Cut(text, "/"); ok && isInCapitals(second) && len(first) > 2 && len(second) > 2 { // two scripts
+		if text = second; soundsLike(fold(second).key, fold(first).key) && !isLookAlike(fold(first).key) && nameForm.MatchString(first) {
+			text = first
+		}
 	}
 	text = strings.TrimRight(text[len(namePrefix.FindString(text)):], " *:-")
 	words := strings.Fields(norm.NFC.String(text))
 	capitals, small := countFunc(text, unicode.IsUpper), countFunc(text, unicode.IsLower)
-	if !nameForm.MatchString(text) || capitals == 0 || fold(text).has(p.words["headings"]) {
+	if !nameForm.MatchString(text) || capitals == 0 || capitals+small < 2 || fold(text).has(p.words["headings"]) || p.isPartOfCaption(text) {
 		return ""
 	}
 	for _, w := range words {

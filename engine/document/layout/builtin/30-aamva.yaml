@@ -13,7 +13,10 @@ fields:
   birth: {labels: ['3']}
   issued: {labels: [4a], captions: [ISS]}
   expiry: {labels: [4b]}
-  number: {labels: [4d], captions: [DL, DLN, DL No, DL Number, LIC, LIC No, ID, IDN, ID No, 'No', Number, Customer No, Customer Number, Customer ID, OLN, CDL]}
+  number:
+    labels: [4d]
+    captions: [DL, DLN, DL No, DL Number, LIC, LIC No, ID, IDN, ID No, 'No', Number, Customer No, Customer Number, Customer ID, OLN, CDL]
+    anywhere: '[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}' # Digits alone may be an audit number.
   sex: {labels: ['15']}
   other:
     labels: ['5', '8', '9', 9a, '12', '16', '17', '18', '19']

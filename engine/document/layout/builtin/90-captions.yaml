@@ -45,7 +45,7 @@ fields:
       Seria i numer, Seria i numer dokumentu, Numer dowodu osobistego, Numer dokumentu, Číslo dokladu, Številka dokumenta, Številka izkaznice, Broj osobne iskaznice,
       Broj dokumenta, Serijski broj, Reg. br., Număr document, Nr. document, Seria, Okmányazonosító, Okmányszám, Nr. letërnjoftim, Numri i dokumentit, Kortnummer,
       Kortnr., Dokumentnummer, Kortin numero, Dokumendi number, Dokumenta Nr., Kortelės Nr., Dokumento Nr., Seri No, Belge No, Nomor kartu]
-    anywhere: '[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}'
+    anywhere: '[A-Z][A-Z0-9]{0,2} ?[A-Z0-9]{4,7}\d[A-Z0-9]{0,2}|\d{3}[. ]?\d{3}[. ]?\d{3}|\d{7,8}'
   personal_number:
     captions: [Personal No, Personal number, Personal code, Personal ID number, ID No, ID number, Identity No, Identity number, Identification number,
       National ID No, National No, National Register N°, NIN, Numéro personnel, N° registre national, Nationalregisternr., Rijksregisternr., DNI, NUIP, RUN,
@@ -95,6 +95,8 @@ words:
   female: [F, Female, Féminin, Femenino, Feminino, Weiblich, Perempuan, Nữ]
   honorifics: [Mr, Mrs, Miss, Ms, Dr]
   headings: [Republic of, République, Republik, República, Government, Kingdom of, Department, Identity card, Driver License, Driving Licence, European Union]
+  nationalities: [Albanian, Shqiptare, Argentina, Belg, Belge, Boliviana, Brasileira, Brasileiro, British Citizen, Bulgarian, Chilena, Colombiana, Deutsch,
+    Ecuatoriana, Française, Hellenic, Italiana, Magyar, Mexicana, Nederlandse, Peruana, Polskie, Portuguesa, Română, Svensk, Uruguaya, Venezolano, Österreich]
   identity_card: [Identity card, ID card, National ID card, Identification card, Citizen card, Carte d'identité, Carte nationale d'identité, Personalausweis,
     Identitätskarte, Documento nacional de identidad, Cédula de identidad, Cédula de ciudadanía, Cartão de cidadão, Carteira de identidade, Carta d'identità,
     Carta di identità, Identiteitskaart, Dowód osobisty, Občanský průkaz, Občiansky preukaz, Osebna izkaznica, Osobna iskaznica, Lična karta, Carte de identitate,
