@@ -34,7 +34,9 @@ func findBack(sides []*side, front *side, portrait *alignedFace) (b cardBack) {
 
 // mayHaveMRZOnBack reports whether a document without an MRZ in the pictures is a card that could have one on its back.
 func mayHaveMRZOnBack(d *document.Document) bool {
-	isCard := d.Type == document.IdentityCard || d.Type == document.ResidencePermit || d.Type == document.Unknown && d.Identity() != nil
+	// A card with Cyrillic or Greek names spells them in Latin script in its MRZ. Its dates are read, but its script is not named.
+	transliterates := d.Outcome == layout.UnsupportedScript && d.Script == "" && d.Fields[document.FieldBirth].Value != ""
+	isCard := d.Type == document.IdentityCard || d.Type == document.ResidencePermit || d.Type == document.Unknown && (d.Identity() != nil || transliterates)
 	return d.MRZ == nil && isCard && !d.OneSided
 }
 

@@ -40,6 +40,8 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 	oneSided.OneSided = true
 	garbled, halfNamed := printedCard(licence), printedCard(licence, "surname", "")
 	garbled.Outcome, halfNamed.Outcome = layout.Illegible, layout.UnknownLayout
+	cyrillic := printedCard(document.Unknown, "surname", "", "given_names", "")
+	cyrillic.Outcome = layout.UnsupportedScript
 	altered := printedCard(licence)
 	altered.Barcode = &document.Barcode{Signature: aadhaar.Invalid}
 	forged.Merge(document.Reading{Source: document.FromBarcode, Values: map[string]string{"birth": "1984-08-12"}})
@@ -64,6 +66,9 @@ func TestReasonsWithoutMRZ(t *testing.T) {
 		"a card that needs no back": {document: oneSided, want: "no_mrz"},
 		"an unknown layout":         {document: unreadCard(document.Unknown, layout.UnknownLayout), want: "unknown_layout"},
 		"another script":            {document: unreadCard(document.Unknown, layout.UnsupportedScript), want: "unsupported_script"},
+		"names in two scripts":      {document: printedCard(document.Unknown), want: "back_missing"},
+		"Cyrillic names":            {document: cyrillic, want: "back_missing"},
+		"Cyrillic names, no MRZ":    {document: cyrillic, back: cardBack{shown: true}, want: "unsupported_script"},
 		"a garbled name":            {document: garbled, want: "unknown_layout"},
 		"no surname":                {document: halfNamed, want: "unknown_layout"},
 		"no document":               {document: unreadCard(document.Unknown, layout.NoDocument), want: "unread"},
