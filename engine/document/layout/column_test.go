@@ -63,7 +63,7 @@ func TestCardsThroughACamera(t *testing.T) {
 
 			          12 08 1974
 
-			          A0F000111`, "spanish-dni|ESP|GARCÍA LÓPEZ|CARMEN|1974-08-12|AOF000111|"},
+			          A0F 000111`, "spanish-dni|ESP|GARCÍA LÓPEZ|CARMEN|1974-08-12|AOF000111|"},
 		{"the second surname was not detected", "IDENTITY CARD\n^PRIMER APELLIDO\nGARCÍA\n\n\n^NOMBRE\nCARMEN" + dates,
 			"captions|||CARMEN|1974-08-12||2031-04-05"},
 		{"Cyrillic above Latin", "IDENTITY CARD\n^/ Surname\nCOKOBA\nSOKOVA\n~^/ Gvn\nBEPA\nVERA" + dates, "captions||SOKOVA|VERA|1974-08-12||2031-04-05"},

@@ -6,4 +6,4 @@ base: captions
 titles: [Documento nacional de identidad, IDESP, Primer apellido, Segundo apellido]
 shows: 'ESPA[NÑ]A|IDESP'
 fields:
-  number: {pattern: '[A-Z]{3}\d{6}', anywhere: '[A-Z]{3}\d{6}'}
+  number: {pattern: '([A-Z] ?){3}\d{6}', anywhere: '([A-Z] ?){3}\d{6}'}
