@@ -215,7 +215,8 @@ func (p *page) nextValue(s *segment, direction float64) (next *segment) {
 	least := maxNameGap * s.height()
 	for _, o := range slices.Concat(p.segments, p.unread) {
 		dy := direction * (o.middle() - s.middle())
-		if !o.isMark() && !p.isSmall(o.line) && isAligned(s, o) && dy > s.height()/2 && dy < least && (o.prev == nil || dy > maxLeading*s.height() || s.prev != nil) {
+		isNote := o.prev != nil && s.prev == nil && dy <= maxLeading*s.height() // such as the name at birth
+		if !o.isMark() && !p.isSmall(o.line) && !isNote && isAligned(s, o) && dy > s.height()/2 && dy < least {
 			next, least = o, dy
 		}
 	}
