@@ -157,6 +157,7 @@ generate:
 	go run ./cmd/generate/page
 	go run $(ESBUILD) ui/script/console.ts --bundle --minify --format=esm --target=es2022 --log-level=warning --outfile=ui/console.js
 	go run $(ESBUILD) cmd/generate/manual/site/search.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=cmd/generate/manual/site/search.js
+	go run $(ESBUILD) cmd/generate/manual/site/page.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=cmd/generate/manual/site/page.js
 	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
 	go run $(ESBUILD) ui/verifier/script/page.ts ui/verifier/script/worker.ts --bundle --format=iife --target=es2022 --log-level=warning --outdir=ui/verifier
@@ -171,10 +172,10 @@ references: assets
 
 GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js
 GENERATED += appliance/web/capture/journey/camera.js
-GENERATED += cmd/generate/manual/site/search.js
+GENERATED += cmd/generate/manual/site/search.js cmd/generate/manual/site/page.js
 GENERATED += $(patsubst %,docs/reference/%.md,commands roles signals reason-codes settings metrics)
 GENERATED += ui/verifier/page.js ui/verifier/worker.js
-GENERATED += README.md docs/evaluate/accuracy.md docs/evaluate/performance.md $(wildcard docs/evaluate/plots/*.svg)
+GENERATED += README.md docs/reference/measurements.md $(wildcard docs/reference/plots/*.svg)
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
@@ -202,15 +203,15 @@ fuzz: assets
 # Evaluates whole verifications, then their stages. EARLIER names the program of an earlier
 # release to compare CPU time with.
 eval: gatehouse
-	go run ./cmd/eval decisions --seed 2000 --doc docs/evaluate/decisions.md $(EARLIER:%=--release %)
-	go run ./cmd/eval chips --doc docs/evaluate/chip.md
-	go run ./cmd/eval challenge --seed 2 --doc docs/evaluate/challenge.md
-	go run ./cmd/eval accuracy --doc docs/evaluate/accuracy.md
-	go run ./cmd/eval barcodes --doc docs/evaluate/barcodes.md
+	go run ./cmd/eval decisions --seed 2000 --doc docs/reference/measurements.md $(EARLIER:%=--release %)
+	go run ./cmd/eval chips --doc docs/reference/measurements.md
+	go run ./cmd/eval challenge --seed 2 --doc docs/reference/measurements.md
+	go run ./cmd/eval accuracy --doc docs/reference/measurements.md
+	go run ./cmd/eval barcodes --doc docs/reference/measurements.md
 
 # Reads 3,000 partly hidden MRZs: no misread may be trusted. Takes half an hour.
 eval-zones: gatehouse
-	go run ./cmd/eval zones --doc docs/evaluate/accuracy.md
+	go run ./cmd/eval zones --doc docs/reference/measurements.md
 
 # Runs a verification with generated clients in other languages, and sends the API valid and
 # invalid requests derived from its description. The tools are downloaded into build.
@@ -219,10 +220,10 @@ eval-clients: gatehouse
 
 # Screens spelling variants of synthetic names against sanctions lists. Takes twenty minutes.
 eval-screening: gatehouse
-	go run ./cmd/eval screening --doc docs/evaluate/accuracy.md
+	go run ./cmd/eval screening --doc docs/reference/measurements.md
 
 # Each benchmark rewrites its section of the page, its figures, the summary and the plots.
-PERFORMANCE := --doc docs/evaluate/performance.md
+PERFORMANCE := --doc docs/reference/measurements.md
 
 bench: gatehouse
 	go run ./cmd/eval speed $(PERFORMANCE)
@@ -340,11 +341,11 @@ chaos-releases: assets
 chaos-faults: gatehouse
 	go run ./cmd/chaos --kills 200
 	go run ./cmd/chaos upgrade
-	go run ./cmd/chaos three --doc docs/evaluate/reliability.md
+	go run ./cmd/chaos three --doc cmd/chaos/README.md
 
 # Cuts a site with 100,000 sessions off, promotes its standby, and measures RPO and RTO (needs root).
 chaos-standby: gatehouse
-	go run ./cmd/chaos standby --doc docs/evaluate/reliability.md
+	go run ./cmd/chaos standby --doc docs/reference/measurements.md
 
 clean:
 	rm -rf build gatehouse $(MANUAL)

@@ -42,7 +42,7 @@ func TestFormatsListActionsAndCommands(t *testing.T) {
 	if got := strings.Split(rows, "\n"); !slices.Equal(got, want) {
 		t.Errorf("the actions are\n%s\nand not\n%s", strings.Join(want, "\n"), rows)
 	}
-	page = readPage(t, "docs/spec/state.md")
+	page = readPage(t, "store/state/FORMAT.md")
 	for _, n := range slices.Sorted(maps.Keys(command.Type_name)) {
 		if row := fmt.Sprintf("\n| %d | `%s` |", n, command.Type_name[n]); n > 0 && !strings.Contains(page, row) {
 			t.Errorf("no row begins %q", row[1:])

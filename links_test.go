@@ -17,6 +17,7 @@ var (
 	codeBlock    = regexp.MustCompile("(?ms)^ *```.*?^ *```")
 	codeSpan     = regexp.MustCompile("`[^`\n]*`")
 	markdownLink = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	elementID    = regexp.MustCompile(`<\w+ id="([^"]+)"`)
 	docsPath     = regexp.MustCompile(`docs/[a-z0-9/-]+\.md(#[\w-]+)?`)
 	manualURL    = regexp.MustCompile(`/manual/([a-z0-9/-]+)\.html(#[\w-]+)?`)
 )
@@ -68,7 +69,11 @@ func TestLinks(t *testing.T) {
 type anchorCache map[string][]string
 
 func (c anchorCache) of(t *testing.T, page string) []string {
-	if c[page] == nil {
+	if c[page] == nil && filepath.Ext(page) == ".html" {
+		for _, m := range elementID.FindAllStringSubmatch(readPage(t, page), -1) {
+			c[page] = append(c[page], m[1])
+		}
+	} else if c[page] == nil {
 		c[page] = site.Anchors([]byte(readPage(t, page)))
 	}
 	return c[page]

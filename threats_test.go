@@ -9,13 +9,13 @@ import (
 	"testing"
 )
 
-// TestEveryThreatNamesItsTests keeps the manual's list of threats true when tests are renamed or deleted.
+// TestEveryThreatNamesItsTests keeps the list of threats true when tests are renamed or deleted.
 func TestEveryThreatNamesItsTests(t *testing.T) {
 	t.Parallel()
 	const threats = 48
 	entry := regexp.MustCompile(`(?ms)^\*\*(\d+)\. .*?\*\*\s\*(Met|Partly\smet|Not\smet|Not\sapplicable)\.\*.*?\n\n((?:>[^\n]*\n)*)`)
 	testName := regexp.MustCompile("`([\\w/]+)\\.((?:Test|Fuzz)\\w+)`")
-	entries := entry.FindAllStringSubmatch(readPage(t, "docs/evaluate/threats.md"), -1)
+	entries := entry.FindAllStringSubmatch(readPage(t, "THREATS.md"), -1)
 	if len(entries) != threats {
 		t.Errorf("%d threats have a status, want %d", len(entries), threats)
 	}

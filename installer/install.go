@@ -54,7 +54,7 @@ var (
 )
 
 // startedByHand is the command that explains how to turn such a node into a service.
-const startedByHand = "'gatehouse manual docs/operations/special-installs.md#a-node-that-you-started-by-hand'"
+const startedByHand = "'gatehouse manual docs/operations/install.md#a-node-that-you-started-by-hand'"
 
 // RunFunc runs a system command and waits for it to exit.
 type RunFunc func(ctx context.Context, name string, args ...string) error

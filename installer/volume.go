@@ -205,7 +205,7 @@ func checkPort(address string, running bool) Check {
 		}
 		if n, err := strconv.Atoi(strings.TrimPrefix(name, "port ")); err == nil && n > 0 && n < 1024 {
 			return warnCheck(name, "free, but for root only",
-				"allow the service to use it: see 'gatehouse manual docs/operations/configure.md#a-port-below-1024', or choose another")
+				"allow the service to use it: see 'gatehouse manual docs/operations/configure.md#restrict-the-service', or choose another")
 		}
 		return passCheck(name, "free")
 	case errors.Is(err, unix.EADDRINUSE) && running:

@@ -2583,10 +2583,10 @@ type KycReport struct {
 	Blocklist *[]ReportPart `json:"blocklist,omitempty"`
 	CreatedAt time.Time     `json:"created_at"`
 
-	// CreatedBy A part of a report (docs/compliance/kyc-report.md)
+	// CreatedBy A part of a report (docs/reference/report-contents.md)
 	CreatedBy ReportPart `json:"created_by"`
 
-	// Customer A part of a report (docs/compliance/kyc-report.md)
+	// Customer A part of a report (docs/reference/report-contents.md)
 	Customer ReportPart `json:"customer"`
 
 	// Format `gatehouse/kyc-report/1`
@@ -2596,7 +2596,7 @@ type KycReport struct {
 	Organisation     string       `json:"organisation"`
 	Purpose          *string      `json:"purpose,omitempty"`
 
-	// Screening A part of a report (docs/compliance/kyc-report.md)
+	// Screening A part of a report (docs/reference/report-contents.md)
 	Screening ReportPart `json:"screening"`
 
 	// Session The session that was asked for; absent in the report of a customer
@@ -3510,7 +3510,7 @@ type RelationshipState string
 // ReportFileFormat defines model for ReportFileFormat.
 type ReportFileFormat string
 
-// ReportPart A part of a report (docs/compliance/kyc-report.md)
+// ReportPart A part of a report (docs/reference/report-contents.md)
 type ReportPart map[string]interface{}
 
 // RescreeningControl defines model for RescreeningControl.
@@ -3963,18 +3963,18 @@ type SearchOutcome string
 
 // SecurityReport defines model for SecurityReport.
 type SecurityReport struct {
-	// Accounts A part of a report (docs/compliance/kyc-report.md)
+	// Accounts A part of a report (docs/reference/report-contents.md)
 	Accounts ReportPart   `json:"accounts"`
 	AuditLog []ReportPart `json:"audit_log"`
 
-	// Backups A part of a report (docs/compliance/kyc-report.md)
+	// Backups A part of a report (docs/reference/report-contents.md)
 	Backups *ReportPart `json:"backups,omitempty"`
 
-	// Controls A part of a report (docs/compliance/kyc-report.md)
+	// Controls A part of a report (docs/reference/report-contents.md)
 	Controls  ReportPart `json:"controls"`
 	CreatedAt time.Time  `json:"created_at"`
 
-	// CreatedBy A part of a report (docs/compliance/kyc-report.md)
+	// CreatedBy A part of a report (docs/reference/report-contents.md)
 	CreatedBy ReportPart `json:"created_by"`
 
 	// Format `gatehouse/iso27001-evidence/1`
@@ -3987,10 +3987,10 @@ type SecurityReport struct {
 	Platform bool    `json:"platform"`
 	Purpose  *string `json:"purpose,omitempty"`
 
-	// Sbom A part of a report (docs/compliance/kyc-report.md)
+	// Sbom A part of a report (docs/reference/report-contents.md)
 	Sbom *ReportPart `json:"sbom,omitempty"`
 
-	// Settings A part of a report (docs/compliance/kyc-report.md)
+	// Settings A part of a report (docs/reference/report-contents.md)
 	Settings ReportPart `json:"settings"`
 	Tenant   string     `json:"tenant"`
 	Test     *bool      `json:"test,omitempty"`

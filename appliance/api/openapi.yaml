@@ -7449,7 +7449,7 @@ components:
         created_at: {type: string, format: date-time}
     AuditKeyState: {type: string, enum: [active, overlap]}
     ReportFileFormat: {type: string, enum: [json, pdf, html]}
-    ReportPart: {type: object, additionalProperties: true, description: "A part of a report (docs/compliance/kyc-report.md)"}
+    ReportPart: {type: object, additionalProperties: true, description: "A part of a report (docs/reference/report-contents.md)"}
     KycReport:
       type: object
       required: [format, created_at, created_by, tenant, organisation, gatehouse_version, customer, sessions, screening, holds, audit_log]

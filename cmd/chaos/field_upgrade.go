@@ -90,7 +90,7 @@ func (t *trial) upgrade(ctx context.Context, f *figures, prefix string, r rollou
 	f.info(prefix+"_verifications", float64(len(w.decided)), "verifications")
 	f.goal(prefix+"_lost", float64(lost), "sessions", "<=", 0)
 	// A rolling upgrade may interrupt writes for ten seconds, and a server's rollback may take five minutes
-	// (docs/evaluate/reliability.md).
+	// (docs/reference/measurements.md#failures-and-upgrades).
 	f.goal(prefix+"_writes_away", seconds(longest), "s", "<=", 10)
 	f.goal(prefix+"_way_back", seconds(slowest), "s", "<=", (5 * time.Minute).Seconds())
 	return nil

@@ -75,8 +75,8 @@ func replaceSection(file, heading string, section []byte) error {
 func standbySection(r *sitetest.Report, seed uint64) []byte {
 	var b bytes.Buffer
 	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
-	say("\nWritten by `make chaos-standby`; do not edit this section. Measured once, on %s, on %d cores of one machine, which both sites, the "+
-		"archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
+	say("\n**Data: simulated** sessions and network. `make chaos-standby` writes this section. Measured once, on %s, on %d cores of one "+
+		"machine, which both sites, the archive and the client share: `go run ./cmd/chaos standby --sessions %d --visits %d --seed %d`.\n",
 		r.Began.UTC().Format(time.DateOnly), runtime.NumCPU(), r.Sessions, r.Visits, seed)
 	held := fmt.Sprintf("%d generated, decided identity verifications, each with a face and two placeholder files of 64 bytes for its pictures",
 		r.Sessions/r.Visits)
@@ -87,16 +87,15 @@ func standbySection(r *sitetest.Report, seed uint64) []byte {
 		"Once the standby has caught up, a client adds up to "+
 		"five sessions a second, each with a real picture. Then the cluster is cut off from the archive and the standby. The client writes for five "+
 		"more seconds, and two administrators confirm that the site is isolated and promote the standby. They are scripted, so the times include "+
-		"no human decision.\n", held)
-	say("| | measured | goal |\n|---|---:|---:|")
-	say("| RPO: the age of the oldest lost write at the cut | %.1f s | %.0f s |", r.RPO.Seconds(), standbyRPO.Seconds())
-	say("| writes before the cut that were lost | %d of %d | |", r.Lost, r.Writes)
-	say("| writes that the old site accepted after the cut | %d | |", r.Stranded)
-	say("| from the cut to the end of the promotion | %.1f s | |", r.Promoted.Seconds())
-	say("| RTO: from the cut until a verification is decided, and the oldest record and its picture are read | %.1f s | %.0f s |",
-		r.RTO.Seconds(), standbyRTO.Seconds())
-	say("| from reconnecting the old site until its last node has stopped | %.1f s | |", r.Fenced.Seconds())
-	say("| violations | %d | 0 |\n", len(r.Violations))
+		"no human decision. Without that confirmation, a promotion first waits until the backup has not changed for a minute.\n", held)
+	say("| | measured |\n|---|---:|")
+	say("| RPO: the age of the oldest lost write at the cut | %.1f s |", r.RPO.Seconds())
+	say("| writes before the cut that were lost | %d of %d |", r.Lost, r.Writes)
+	say("| writes that the old site accepted after the cut | %d |", r.Stranded)
+	say("| from the cut to the end of the promotion | %.1f s |", r.Promoted.Seconds())
+	say("| RTO: from the cut until a verification is decided, and the oldest record and its picture are read | %.1f s |", r.RTO.Seconds())
+	say("| from reconnecting the old site until its last node has stopped | %.1f s |", r.Fenced.Seconds())
+	say("| violations | %d |\n", len(r.Violations))
 	say("Checked: the promotion reports the loss truly; every old node stops with exit code 15, also when it is started again; and " +
 		"`gatehouse standby lost` lists exactly the sessions that the new site lacks.")
 	for _, v := range r.Violations {

@@ -74,7 +74,7 @@ func (s *settings) upgrade(ctx context.Context, f *figures) error {
 	}
 	fmt.Printf("upgrade: %d writes acknowledged, %d lost\n", len(w.acknowledged), lost)
 	f.goal("upgrade_acknowledged_lost", float64(lost), "sessions", "<=", 0)
-	// A rolling upgrade may interrupt writes for ten seconds (docs/evaluate/reliability.md).
+	// A rolling upgrade may interrupt writes for ten seconds (docs/reference/measurements.md#failures-and-upgrades).
 	f.goal("upgrade_writes_away", seconds(longest), "s", "<=", 10)
 	return nil
 }

@@ -214,7 +214,7 @@ func TestPagesHaveThePartsThatMakeWrites(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expanded := strings.ReplaceAll(string(makefile), "$(PERFORMANCE)", "--doc docs/evaluate/performance.md")
+	expanded := strings.ReplaceAll(string(makefile), "$(PERFORMANCE)", "--doc docs/reference/measurements.md")
 	calls := regexp.MustCompile(`go run \./cmd/eval ([a-z]+) .*--doc (\S+)`).FindAllStringSubmatch(expanded, -1)
 	if len(calls) < 15 {
 		t.Fatalf("only %d commands were found in the Makefile", len(calls))

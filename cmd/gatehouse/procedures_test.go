@@ -21,6 +21,7 @@ func TestQuickStart(t *testing.T) {
 	term.follow("integrate/chip.md", nil)
 }
 
+// TestIntegrationGuide also follows the page of common calls, which continues the guide.
 func TestIntegrationGuide(t *testing.T) {
 	t.Parallel()
 	var events atomic.Int32
@@ -30,6 +31,7 @@ func TestIntegrationGuide(t *testing.T) {
 	term.values["http://127.0.0.1:9000"] = receiver.URL
 	term.follow("integrate/guide.md", nil)
 	testwait.For(t, "the two events of step 7", func() bool { return events.Load() >= 2 })
+	term.follow("reference/api-calls.md", nil)
 }
 
 // TestRestoreProcedure follows the page from a trial, through the loss of the server, to undoing a change.

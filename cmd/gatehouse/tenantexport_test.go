@@ -12,7 +12,7 @@ import (
 	"gatehouse/appliance/api"
 )
 
-// This follows docs/operations/tenant-transfer.md. The node's own tenant stands for both source and target of the erasures.
+// This follows docs/operations/tenants.md#export-or-move-a-tenant. The node's own tenant stands for both source and target of the erasures.
 func TestExportATenant(t *testing.T) {
 	s := serve(t)
 	want := func(o outcome, code int, text string) string {

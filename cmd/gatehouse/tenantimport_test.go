@@ -15,7 +15,7 @@ import (
 	"gatehouse/store/tenantfile"
 )
 
-// This follows the import in docs/operations/tenant-transfer.md.
+// This follows the import in docs/operations/tenants.md#export-or-move-a-tenant.
 func TestImportATenant(t *testing.T) {
 	s, tenant := serve(t), appliancetest.UnfinishedImport
 	run := func(ok bool, want string, args ...string) {

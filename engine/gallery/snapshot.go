@@ -13,7 +13,7 @@ import (
 	"unsafe"
 )
 
-// Snapshot format 1 (docs/spec/storage.md) is a header followed by chunks of up to 1,024 rows, each
+// Snapshot format 1 (store/FORMAT.md) is a header followed by chunks of up to 1,024 rows, each
 // with a checksum. All numbers are little-endian. Snapshots are not encrypted; the caller must
 // encrypt them for storage.
 const (

@@ -17,7 +17,7 @@ import (
 	"gatehouse/engine/gallery"
 )
 
-// snapshot is format 1 as docs/spec/storage.md has it, written apart from the product.
+// snapshot is format 1 as store/FORMAT.md has it, written apart from the product.
 type snapshot struct {
 	name, model string
 	dimension   int

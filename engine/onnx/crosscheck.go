@@ -13,7 +13,7 @@ import (
 
 const (
 	// minCosine is the minimum cosine between GPU and CPU outputs, so that templates from both can
-	// share a gallery. docs/operations/gpu.md promises this bound.
+	// share a gallery. docs/operations/capacity.md#use-a-gpu promises this bound.
 	minCosine = 0.999
 	// repeatEvery is the sampling interval of the cross-check, chosen by us.
 	repeatEvery = 1000

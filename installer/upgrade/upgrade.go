@@ -30,7 +30,7 @@ type Server struct {
 
 const (
 	// healthTimeout is how long a restarted node has to become healthy. One with a million people enrolled
-	// takes 14 s (docs/evaluate/performance.md), plus stableTime.
+	// takes 14 s (docs/reference/measurements.md), plus stableTime.
 	healthTimeout = 5 * time.Minute
 	// stableTime is how long a node must stay healthy, as before a promotion to voter.
 	stableTime = 10 * time.Second

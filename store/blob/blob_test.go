@@ -20,7 +20,7 @@ import (
 	"gatehouse/store/blob"
 )
 
-// ownerKey derives as docs/spec/storage.md says.
+// ownerKey derives as store/FORMAT.md says.
 type ownerKey [32]byte
 
 func (k ownerKey) Object(salt [32]byte, header []byte) (out [32]byte, err error) {

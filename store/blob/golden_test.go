@@ -62,7 +62,7 @@ func TestGolden(t *testing.T) {
 	}
 }
 
-// A reader written from docs/spec/storage.md alone, without sio, agrees.
+// A reader written from store/FORMAT.md alone, without sio, agrees.
 func TestGoldenByHand(t *testing.T) {
 	b, err := os.ReadFile(golden)
 	if err != nil {

@@ -594,7 +594,7 @@ type Idempotency struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Principal     string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
 	Key           []byte                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`         // SHA-256 of the client's key
-	Request       []byte                 `protobuf:"bytes,3,opt,name=request,proto3" json:"request,omitempty"` // SHA-256 of method, path and body (docs/spec/state.md)
+	Request       []byte                 `protobuf:"bytes,3,opt,name=request,proto3" json:"request,omitempty"` // SHA-256 of method, path and body (store/state/FORMAT.md)
 	Answer        []byte                 `protobuf:"bytes,4,opt,name=answer,proto3" json:"answer,omitempty"`   // sealed, where it cannot be made again from the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

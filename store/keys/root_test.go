@@ -91,7 +91,7 @@ func readFile(t testing.TB, path string) []byte {
 	return b
 }
 
-// between two seal.json is the one whose slot both key files open (docs/spec/storage.md).
+// between two seal.json is the one whose slot both key files open (store/FORMAT.md).
 func between(t testing.TB, before, after []byte) []byte {
 	t.Helper()
 	var was, is map[string]any

@@ -14,7 +14,7 @@ import (
 )
 
 // wrapped is a subject's key as store/keys writes it, with an erasure key of an epoch
-// around it (docs/spec/storage.md).
+// around it (store/FORMAT.md).
 func wrapped(epoch uint32) []byte {
 	b := append([]byte{1, 1, 6}, "key id.."...)
 	return append(binary.BigEndian.AppendUint32(b, epoch), make([]byte, 60)...)

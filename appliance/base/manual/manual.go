@@ -15,6 +15,9 @@ const (
 	SiteDir = "manual"
 	// ContentsFile is the file of the built manual that lists its pages, as a JSON array of Page.
 	ContentsFile = "contents.json"
+	// MovesFile is the file of the built manual that maps each former page or section to its place today, as a JSON
+	// object of references.
+	MovesFile = "moves.json"
 	// VerifierFile is the site's page that verifies audit bundles in the browser.
 	VerifierFile = "audit/verifier.html"
 )

@@ -15,7 +15,7 @@ import (
 	"gatehouse/store/keys"
 )
 
-// A snapshot file in format 1 (docs/spec/storage.md) holds a magic string, the length of a JSON header, the
+// A snapshot file in format 1 (store/FORMAT.md) holds a magic string, the length of a JSON header, the
 // header, and chunks ("packages" in the specification) encrypted with AES-256-GCM. Each file has its own key,
 // which is sealed in the header and becomes unreadable at the next erasure. Each chunk is bound to the
 // header, its number, and whether it is the last.

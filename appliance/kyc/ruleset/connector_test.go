@@ -40,11 +40,12 @@ func TestConnectorsInRules(t *testing.T) {
 
 // The manual's rules pass their own cases, and an answer without a score is explained.
 func TestConnectorManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/compliance/screening/connectors.md")
+	page, err := os.ReadFile("../../../docs/reference/session-details.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, text, _ := strings.Cut(string(page), "\n```yaml\n")
+	_, text, _ := strings.Cut(string(page), "### Rules with a connector")
+	_, text, _ = strings.Cut(text, "\n```yaml\n")
 	text, _, _ = strings.Cut(text, "```")
 	thresholds := ruleset.Thresholds{ruleset.PossibleFace: 0.3, ruleset.Match: 0.4, ruleset.NoAttack: 0.3, ruleset.Liveness: 0.6}
 	r, _, err := ruleset.Check(t.Context(), []byte(text), thresholds, ruleset.Admission{})

@@ -56,7 +56,7 @@ const day = 24 * time.Hour
 
 // contentLimit returns the age from which a version's content is unlikely to be the publisher's latest, or 0 if it
 // does not age. No government promises a schedule, so we chose several times the usual interval: see
-// docs/compliance/screening/lists.md#outdated-content.
+// docs/reference/screening-details.md#outdated-content.
 func contentLimit(v *command.ListVersion) time.Duration {
 	switch f := list.Format(v.Format); {
 	case f == list.Own:

@@ -140,7 +140,7 @@ func (b *bank) found(t testing.TB, n *node, dir, who string) (opened, all int) {
 	of, _ := b.row(t, n.state, who)
 	k, err := n.keys.Tenant(b.id, of.Key)
 	must(t, err)
-	begin := []byte{1, 1, 6} // a record with a subject's key (docs/spec/storage.md)
+	begin := []byte{1, 1, 6} // a record with a subject's key (store/FORMAT.md)
 	must(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) || err == nil && !d.Type().IsRegular() {
 			return nil

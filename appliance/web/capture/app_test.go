@@ -27,7 +27,7 @@ func readText(t *testing.T, name string) string {
 	return string(b)
 }
 
-const manual = "../../../docs/integrate/capture-protocol.md"
+const manual = "../../../docs/reference/capture-protocol.md"
 
 // placeholder matches the capitals in the manual's example. Methods are not searched for it.
 var placeholder = regexp.MustCompile(`\b[A-Z][A-Z_]{2,}\b`)

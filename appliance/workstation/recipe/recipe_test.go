@@ -141,7 +141,7 @@ func TestRefusals(t *testing.T) {
 }
 
 func TestRecipeOfTheManual(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/operations/own-models.md")
+	page, err := os.ReadFile("../../../docs/reference/model-recipes.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,7 +42,7 @@ func requireChip(s api.Session, cloningExcluded bool) {
 	require(a.Document == "chip" && (a.CloningExcluded != nil && *a.CloningExcluded) == cloningExcluded, "%s has the assurance %+v", s.Id, *a)
 }
 
-// useLink follows docs/integrate/capture-protocol.md. Each request goes to another node, as behind a load balancer.
+// useLink follows docs/reference/capture-protocol.md. Each request goes to another node, as behind a load balancer.
 func (t *trial) useLink(link string) {
 	u, err := url.Parse(link)
 	must(err)

@@ -19,12 +19,12 @@ func hsmFlags() []string {
 	return []string{"--hsm-library", hsmLibrary, "--hsm-token", "gatehouse", "--hsm-pin-file", pinFile}
 }
 
-// allowHSM adds the drop-in of docs/operations/hsm.md.
+// allowHSM adds the drop-in of docs/operations/keys.md#use-an-hsm.
 func (t *trial) allowHSM(s *installtest.Server) {
 	must(s.DropIn(t.ctx, "hsm", "SupplementaryGroups=softhsm", "ReadWritePaths="+tokenFolder, "PrivateUsers=no"))
 }
 
-// adoptHSM follows docs/operations/hsm.md on each node, and gives the second tenant a key of its own.
+// adoptHSM follows docs/operations/keys.md#use-an-hsm on each node, and gives the second tenant a key of its own.
 func (t *trial) adoptHSM() {
 	t.run("chgrp softhsm "+tokenFolder, "chmod 2770 "+tokenFolder, "softhsm2-util --init-token --free --label gatehouse --so-pin 87654321 --pin "+pin)
 	for _, s := range t.primary {

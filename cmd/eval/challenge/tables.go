@@ -26,7 +26,7 @@ const (
 	recordingWithColours    attack = "recording of another challenge, with colours"
 	recordingWithoutColours attack = "recording of another challenge, without colours"
 	shuffled                attack = "one step's frames shuffled"
-	reversed                attack = "one step played backwards (no goal)"
+	reversed                attack = "one step played backwards"
 	arrivedLate             attack = "one step arrives 45 to 120 s late"
 	statedLate              attack = "one step's frames taken 2 to 6 s late"
 	repeated                attack = "one frame repeated"
@@ -182,7 +182,7 @@ func (e *evaluation) reportCPU(ctx context.Context, recordings []*try) error {
 		return nil
 	}
 	table := figure.Table{Title: "Server CPU time of a challenge", Head: []string{"steps", "n", "mean, s", "most, s"},
-		Note: "Decoding, measuring and judging frames of 640 × 480 pixels, without HTTP, encryption and the commit. The goal applies to the largest mean."}
+		Note: "Decoding, measuring and judging frames of 640 × 480 pixels, without HTTP, encryption and the commit."}
 	var largest float64
 	for _, steps := range slices.Sorted(maps.Keys(seconds)) {
 		mean, _ := figure.MeanAndDeviation(seconds[steps])

@@ -234,7 +234,7 @@ func (s *measurement) tellJoin(j joinResult, w *steadyWriters, bytes int64, writ
 	rate := func(n int64, s float64) float64 { return float64(n) / 1e6 / s }
 	t := figure.Table{Title: "A new node catches up", Head: []string{"what", "bytes", "s", "MB/s"},
 		Note: `Both nodes are on one disk, which must both read and write the state, so the
-goal is compared with a file of the same size that is written, synced and read again, uncached. The
+node is compared with a file of the same size that is written, synced and read again, uncached. The
 node gets the state, with the templates from which it builds its gallery. The times exclude
 pictures; this data set has none.`}
 	row := func(what string, n int64, sec float64) {
@@ -242,7 +242,7 @@ pictures; this data set has none.`}
 	}
 	row("a file written and synced", bytes, write)
 	row("… read", bytes, read)
-	row("… both, with which the goal is compared", bytes, write+read)
+	row("… both", bytes, write+read)
 	row("the new node, until it has applied what the first had", j.state, j.applied.Seconds())
 	row("… and has the sealed segments of the audit logs", j.state+j.segments, j.whole.Seconds())
 	s.Table(t)

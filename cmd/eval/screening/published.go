@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -113,17 +114,11 @@ func onPublished(ctx context.Context, r *figure.Report, o Options) error {
 		}
 		r.Measure(name, share(g.ours, match.Alert))
 	}
-	t := figure.Table{Title: "On the published lists", Head: []string{"who", "asked", "alerts %", "goal %"},
+	t := figure.Table{Title: "On the published lists", Head: []string{"who", "asked", "alerts %"},
 		Note: "OFAC's two lists and the UN's, at the default threshold. The listed parties are the half of OFAC's SDN list that the matcher was " +
 			"not tuned on. A withheld alias was removed from its entry and then queried; some have nothing in common with the remaining names."}
 	for _, g := range all {
-		goal := ""
-		if g.goal > 0 {
-			goal = fmt.Sprintf("≥ %g", g.goal)
-		} else if g == strangers[0] {
-			goal = "≤ 0.3"
-		}
-		t.Add(g.title, fmt.Sprint(len(g.asked)), g.percent(g.ours, match.Alert), goal)
+		t.Add(g.title, fmt.Sprint(len(g.asked)), g.percent(g.ours, match.Alert))
 	}
 	r.Table(t)
 	if o.Quick {
@@ -172,7 +167,7 @@ func askPublished(ctx context.Context, lists []match.List, o Options) (listed, s
 // percent formats the share of scores that reach least. False alerts need another digit.
 func (g *group) percent(scores []float64, least float64) string {
 	if g.asked[0].entry < 0 {
-		return fmt.Sprintf("%.2f", share(scores, least))
+		return fmt.Sprintf("%.2f", math.Round(100*share(scores, least))/100) // as the figure is rounded
 	}
 	return fmt.Sprintf("%.1f", share(scores, least))
 }

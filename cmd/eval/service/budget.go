@@ -62,7 +62,7 @@ type spans struct {
 
 // budget times single verifications, first with one caller, then at saturation.
 func (b *bench) budget(ctx context.Context) error {
-	t := figure.Table{Title: "Times of a verification, in ms", Head: []string{"callers", "verifications", "stage", "p50", "p95", "goal of p95"},
+	t := figure.Table{Title: "Times of a verification, in ms", Head: []string{"callers", "verifications", "stage", "p50", "p95"},
 		Note: "Ingest is one PUT of a picture, at the caller. Face and document are the sums of their stages, decoding included. Decision is " +
 			"the\ncommit of decision, result and events, read from the node's histogram with linear interpolation within a bucket.\nServer is " +
 			"from the first PUT to the decision, at the caller."}
@@ -86,11 +86,7 @@ func (b *bench) budget(ctx context.Context) error {
 			}
 			b.Measure("p50_"+st.name+at.suffix+"_ms", p50)
 			b.Measure("p95_"+st.name+at.suffix+"_ms", p95)
-			limit := "–"
-			if at.callers == 1 {
-				limit = fmt.Sprintf("< %.0f", st.goal)
-			}
-			t.Add(fmt.Sprint(at.callers), fmt.Sprint(count), st.name, fmt.Sprintf("%.1f", p50), fmt.Sprintf("%.1f", p95), limit)
+			t.Add(fmt.Sprint(at.callers), fmt.Sprint(count), st.name, fmt.Sprintf("%.1f", p50), fmt.Sprintf("%.1f", p95))
 		}
 		if at.callers == 1 {
 			b.Measure("steps_wall_over_slowest", figure.Median(x.ratios))

@@ -1,6 +1,6 @@
-// Package summary turns figures.txt into the summaries and plots with which the pages on accuracy and performance
-// open, and the README's headline figures. It must never show a number that is not in that file, nor leave out
-// a goal that the file calls missed.
+// Package summary turns figures.txt into the summary and plots with which the page of measurements opens, and the
+// README's headline figures. It must never show a result that is not in that file. Goals are left to the output of
+// cmd/eval, because they are the project's own.
 package summary
 
 import (
@@ -49,13 +49,13 @@ func render(dir string) (map[string]string, error) {
 		files[file] = c.svg(all)
 		return fmt.Sprintf("![%s](%s)", c.describe(all), file)
 	}
-	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "missed": all.missedGoals, "plot": plot}
+	functions := template.FuncMap{"figure": all.text, "rounded": all.rounded, "plot": plot}
 	t, err := template.New("").Funcs(functions).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return nil, err
 	}
 	for name, insert := range map[string]func(page, text string) (string, error){
-		"accuracy.md": replaceSummary, "performance.md": replaceSummary, "../../README.md": replaceHeadlines,
+		"measurements.md": replaceSummary, "../../README.md": replaceHeadlines,
 	} {
 		old, err := os.ReadFile(filepath.Join(dir, name))
 		if errors.Is(err, fs.ErrNotExist) {

@@ -9,9 +9,9 @@ import (
 )
 
 func TestSummariesAreCurrent(t *testing.T) {
-	const dir = "../../../docs/evaluate"
+	const dir = "../../../docs/reference"
 	files, err := render(dir)
-	if err != nil || len(files) != 3+len(charts()) {
+	if err != nil || len(files) != 2+len(charts()) {
 		t.Fatalf("%d files: %v", len(files), err)
 	}
 	for name, want := range files {
@@ -21,16 +21,36 @@ func TestSummariesAreCurrent(t *testing.T) {
 	}
 }
 
+func TestPageNamesItsDataAndNoGoal(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/measurements.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sections := strings.Split(string(page), "\n## ")
+	if len(sections) < 3 {
+		t.Fatal("the page has no section after the summary")
+	}
+	for _, section := range sections[2:] {
+		title, text, _ := strings.Cut(section, "\n\n")
+		if !strings.HasPrefix(text, "**Data: real**") && !strings.HasPrefix(text, "**Data: simulated**") {
+			t.Errorf("%s must begin with **Data: real** or **Data: simulated**", title)
+		}
+		if strings.Contains(strings.ToLower(text), "goal") {
+			t.Errorf("%s names a goal, which belongs only in the output of cmd/eval", title)
+		}
+	}
+}
+
 func TestWriteFollowsTheFigures(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "docs", "evaluate")
+	dir := filepath.Join(t.TempDir(), "docs", "reference")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for name, text := range map[string]string{
-		"performance.md":  "# Performance\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
+		"measurements.md": "# Measurements\n\n## Summary\n\nold\n\n## Details\n\nkept\n",
 		"../../README.md": "# A\n\n## Figures\n\n| | |\n|---|---|\n" + strings.Repeat("| old | 999 |\n", 5) + "| own | 1 |\n",
-		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure verification_cpu_ms 999 ms goal < 1 missed\n\n" +
-			"# speed, 2026-01-02, a machine\nfigure verification_cpu_ms 123 ms goal - - info\nfigure new_one 7 s goal <= 5 missed\n\n" +
+		"figures.txt": "# decisions, 2026-01-01, a machine\nfigure p95_server_ms 999 ms goal < 1 missed\n\n" +
+			"# service, 2026-01-02, a machine\nfigure p95_server_ms 123 ms goal <= 99.9 missed\n\n" +
 			"# scale, 2026-01-03, a machine\nfigure restart_1m_ready 25 s goal - - info\nfigure restore_1m_s 100 s goal - - info\n",
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
@@ -41,9 +61,9 @@ func TestWriteFollowsTheFigures(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, wants := range map[string][]string{
-		"performance.md":     {"123 ms of CPU time", "| `new_one` | at most 5 s | 7 s |", notMeasured + " a second", "\n## Details\n\nkept\n"},
+		"measurements.md":    {"the p95 is 123.0 ms", notMeasured + " a second", "\n## Details\n\nkept\n"},
 		"plots/recovery.svg": {`width="95.0"`, `width="380.0"`, "eval scale, 2026-01-03"},
-		"../../README.md":    {"through the API | " + notMeasured + " |\n| own | 1 |\n"},
+		"../../README.md":    {"on two cores | " + notMeasured + " |", " |\n| own | 1 |\n"},
 		"plots/writes.svg":   {notMeasured},
 	} {
 		b, err := os.ReadFile(filepath.Join(dir, name))

@@ -39,13 +39,13 @@ the tenant: another tenant's data is treated as if it did not exist.`)
 		p.row(code(string(r)), wording.Role(r), wording.RolePurpose(r))
 	}
 	p.text(`API versions 2 and 3 also withhold suspicions from an operator. That is
-[no security boundary](../integrate/sessions.md#what-an-operator-is-not-told):
+[no security boundary](session-details.md#what-an-operator-is-not-told):
 a request without ‹Gatehouse-Version› gets the score and all signals.
 
 ## Four eyes
 
 These operations take effect only after a second, independent person has approved them.
-[Four-eyes approval](../compliance/four-eyes.md) says who counts as one. The promotion of a
+[Four-eyes approval](../compliance/rules.md#four-eyes-approval) says who counts as one. The promotion of a
 [standby](../operations/standby.md), which is no API operation, also needs two people.`)
 	p.table("operation", "when")
 	for _, o := range operations {

@@ -48,7 +48,7 @@ A signal is one result of a verification: ‹passed›, ‹failed› or ‹unava
 	}
 	p.text(`## Connectors
 
-Each [connector](../compliance/screening/connectors.md) adds the hidden signal ‹` + ruleset.ConnectorPrefix + `NAME›, with the service's answer.
+Each [connector](../integrate/webhooks.md#add-a-connector) adds the hidden signal ‹` + ruleset.ConnectorPrefix + `NAME›, with the service's answer.
 It needs no rule: unless it passes, the session goes to review.`)
 	return nil
 }

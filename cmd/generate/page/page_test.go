@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"html"
 	"os"
 	"strings"
@@ -176,5 +177,26 @@ func TestLimitsAreShown(t *testing.T) {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page does not say %q", want)
 		}
+	}
+}
+
+func TestDecisionOfTheManualFitsTheSchema(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/integrate/sessions.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, text, _ := strings.Cut(string(page), "### A whole decision")
+	_, text, _ = strings.Cut(text, "```json")
+	text, _, _ = strings.Cut(text, "```")
+	var session any
+	if err := json.Unmarshal([]byte(text), &session); err != nil {
+		t.Fatal(err)
+	}
+	api, err := openapi3.NewLoader().LoadFromData(description(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := api.Components.Schemas["Session"].Value.VisitJSON(session); err != nil {
+		t.Error(err)
 	}
 }

@@ -1,4 +1,4 @@
-// Command summaries rewrites the summaries and plots of docs/evaluate from figures.txt, without measuring anything.
+// Command summaries rewrites the summary and plots of docs/reference/measurements.md from figures.txt, without measuring anything.
 // `make generate` runs it in the root of the repository.
 package main
 
@@ -10,7 +10,7 @@ import (
 )
 
 func main() {
-	if err := summary.Write("docs/evaluate"); err != nil {
+	if err := summary.Write("docs/reference"); err != nil {
 		fmt.Fprintln(os.Stderr, "generate summaries:", err)
 		os.Exit(1)
 	}

@@ -1,5 +1,5 @@
 // Package layout finds the holder's data among the printed lines of a document without a machine-readable
-// zone. What to look for is data: a Layout, built in or written by a bank (docs/compliance/layouts.md).
+// zone. What to look for is data: a Layout, built in or written by a bank (docs/reference/layouts.md).
 //
 // It must leave a field out rather than guess it, and it never sees a picture.
 package layout

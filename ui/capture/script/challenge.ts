@@ -1,4 +1,4 @@
-// Runs one try of the challenge. docs/integrate/capture-protocol.md describes the requests.
+// Runs one try of the challenge. docs/reference/capture-protocol.md describes the requests.
 import type { Camera } from "./camera";
 import type { Detector } from "./detector";
 import { guide, type Advice } from "./guidance";

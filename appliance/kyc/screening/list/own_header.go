@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// ownColumns returns the standard columns of a bank's own list or PEP list. See docs/compliance/screening/formats.md.
+// ownColumns returns the standard columns of a bank's own list or PEP list. See docs/reference/list-formats.md.
 func ownColumns() []string {
 	return []string{"id", "type", "name", "aliases", "birth_date", "nationalities", "documents", "category", "position", "source", "valid_until"}
 }

@@ -41,7 +41,7 @@ func (n *NodeFlags) define(fs *flag.FlagSet) {
 	fs.StringVar(&n.CA, "ca", "", "trust this PEM `FILE` instead of the profile's CA")
 	fs.StringVar(&n.KeyFile, "key-file", "", "read the API key from this `FILE` (- is stdin) instead of the profile")
 	fs.StringVar(&n.apiVersion, "api-version", "",
-		"use this API `VERSION` (1 to 3). Version 1 keeps the session commands compatible with release 0.2.0; "+
+		"use this API `VERSION` (1 to 3). With version 1 the session commands ask for no retakes; "+
 			"version 3 tells cancelled from expired (default: $"+apiVersionVariable+", else 2)")
 }
 

@@ -44,7 +44,7 @@ and not counted.
 A document without an MRZ, such as a driving licence, is read from its print and its
 barcode. Each field names its sources and says whether they agree. Such a document is
 never trusted. --layout tries a layout file of your own before the built-in layouts
-(docs/compliance/layouts.md); put it into the tenant's settings to use it in verifications.
+(docs/reference/layouts.md); put it into the tenant's settings to use it in verifications.
 
 A picture without a document gives an empty result.`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {

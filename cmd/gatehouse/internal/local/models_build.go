@@ -25,7 +25,7 @@ Builds a pack file from a YAML recipe. Its models come from files, from a model 
 the recipe does not name. Each new model is run once as a check. A pack with other
 recognisers must be calibrated with 'gatehouse models eval' before it can be used.
 
-Example of a recipe; docs/operations/own-models.md describes all members:
+Example of a recipe; docs/reference/model-recipes.md describes all members:
   id: examplebank
   version: 1
   models:

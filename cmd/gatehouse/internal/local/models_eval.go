@@ -36,7 +36,7 @@ and measures it on the others. The pictures do not leave this machine.
 DIR holds photographs, documents or aligned faces of 112×112 pixels, either as
 [GROUP/][SEX/]PERSON/FILE, or with a labels.csv that has the columns file, person,
 group and sex. Measuring takes about 90 people and calibrating about 330, or more with
-several groups. See docs/operations/own-models.md.
+several groups. See docs/reference/model-recipes.md.
 
 Examples:
   gatehouse models eval pictures --report report.html

@@ -17,20 +17,23 @@ import (
 type book struct {
 	pages []manual.Page
 	texts map[string]string // keyed by path; empty for what only a browser can show
+	moves map[string]string // today's reference, by the one that an earlier release had
 }
 
 func openBook(built fs.FS) (*book, error) {
-	contents, err := fs.ReadFile(built, manual.ContentsFile)
-	if err != nil {
-		return nil, err
-	}
 	b := &book{texts: map[string]string{}}
-	if err := json.Unmarshal(contents, &b.pages); err != nil {
-		return nil, err
+	for name, to := range map[string]any{manual.ContentsFile: &b.pages, manual.MovesFile: &b.moves} {
+		text, err := fs.ReadFile(built, name)
+		if err != nil {
+			return nil, err
+		}
+		if err := json.Unmarshal(text, to); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
 	}
 	return b, fs.WalkDir(built, ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
-		case err != nil || name == manual.ContentsFile:
+		case err != nil || name == manual.ContentsFile || name == manual.MovesFile:
 			return err
 		case name == manual.SiteDir:
 			return fs.SkipDir
@@ -38,13 +41,16 @@ func openBook(built fs.FS) (*book, error) {
 			return nil
 		}
 		var text []byte
-		if slices.Contains([]string{".md", ".txt", ""}, path.Ext(name)) {
+		if isText(name) {
 			text, err = fs.ReadFile(built, name)
 		}
 		b.texts[name] = string(text)
 		return err
 	})
 }
+
+// isText reports whether a terminal can show the file.
+func isText(name string) bool { return slices.Contains([]string{".md", ".txt", ""}, path.Ext(name)) }
 
 // listing is a list of pages or sections.
 type listing struct {
@@ -76,7 +82,7 @@ func (l *listing) describe() string {
 // list returns the pages in a folder, or all of them if folder is empty. A page of the same name hides the folder.
 func (b *book) list(folder string) *listing {
 	l := &listing{}
-	if len(b.matches(folder)) > 0 {
+	if len(matches(b.texts, folder)) > 0 {
 		return l
 	}
 	inside := "/" + strings.ToLower(strings.TrimSuffix(folder, "/")) + "/"

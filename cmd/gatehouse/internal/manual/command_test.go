@@ -2,14 +2,20 @@ package manual
 
 import (
 	"errors"
+	"flag"
+	"fmt"
 	"io/fs"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
 
+	"gatehouse/appliance/base/manual"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/generate/manual/site"
 )
@@ -53,12 +59,16 @@ func TestCommand(t *testing.T) {
 		"Runbook":                               `^# Runbook`,
 		"runbook#sealed":                        `^## A node is sealed\n`,
 		"runbook#No majority":                   `^## No majority\n(?s:.*)\n- check: nodes are stopped\n  action: Start them`,
-		"operations":                            `^Install and operate:\n  docs/operations/`,
+		"operations":                            `\nInstall and operate:\n  docs/operations/`,
 		"screening":                             `^# `,
 		"docs/integrate/examples/verify.py.txt": `\nimport `,
-		"figures.txt":                           `\w`,
+		"figures.txt":                           `^# Measurements`,
+		"hsm":                                   `^## Use an HSM\n`,
+		"hsm#Wrong PINs":                        `^### Wrong PINs\n`,
+		"lists#outdated-content":                `^## Outdated content\n`,
+		"release-notes#if-you-run-020":          `^## From release 0.2.0\n`,
 		`--search "disk full"`:                  `#a-disk-is-full`,
-		"--search forgot password":              `docs/operations/users\.md`,
+		"--search lost password":                `docs/operations/users\.md`,
 		"--search zzzz":                         `^No section`,
 
 		"https://idv-1:8443/manual/runbook.html#no-majority": `^## No majority\n`,
@@ -94,6 +104,72 @@ func TestCommand(t *testing.T) {
 	for _, name := range []string{"manual/runbook.html", "manual/operations/backup.html", "docs/runbook.md", "README.md", "NOTICE"} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
 			t.Error(err)
+		}
+	}
+}
+
+var freeze = flag.Bool("released", false, "add the manual's pages and anchors to testdata/released.txt")
+
+// readReleased returns the anchors of each released page, separated by spaces.
+func readReleased(t *testing.T, b *book) map[string]string {
+	const file = "testdata/released.txt"
+	list, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	released := map[string]string{}
+	for line := range strings.Lines(string(list)) {
+		page, anchors, _ := strings.Cut(strings.TrimSpace(line), " ")
+		released[page] = anchors
+	}
+	if !*freeze {
+		return released
+	}
+	for _, p := range b.pages {
+		for _, s := range p.Sections {
+			for _, anchor := range s.Anchors {
+				if !slices.Contains(strings.Fields(released[p.Path]), anchor) {
+					released[p.Path] = strings.TrimSpace(released[p.Path] + " " + anchor)
+				}
+			}
+		}
+	}
+	var text []byte
+	for _, page := range slices.Sorted(maps.Keys(released)) {
+		text = fmt.Appendln(text, page, released[page])
+	}
+	if err := os.WriteFile(file, text, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return released
+}
+
+// TestReleasedAddresses tries each page and section that a release has published, as a path, as a short name and in the site.
+func TestReleasedAddresses(t *testing.T) {
+	built := buildManual(t)
+	b, err := openBook(built)
+	if err != nil {
+		t.Fatal(err)
+	}
+	released := readReleased(t, b)
+	for page, anchors := range released {
+		names := []string{page}
+		if short := strings.TrimSuffix(path.Base(page), ".md"); slices.Equal(matches(released, short), []string{page}) {
+			names = append(names, short)
+		}
+		html, err := fs.ReadFile(built, path.Join(manual.SiteDir, manual.SiteFile(page)))
+		if err != nil {
+			t.Error(err)
+		}
+		for _, anchor := range append(strings.Fields(anchors), "") {
+			for _, name := range names {
+				if _, err := b.read(name + "#" + anchor); err != nil {
+					t.Errorf("%s#%s: %v; add it to docs/moved.txt", name, anchor, err)
+				}
+			}
+			if anchor != "" && b.moves[page] == "" && !strings.Contains(string(html), ` id="`+anchor+`"`) {
+				t.Errorf("the site lacks %s#%s; add it to docs/moved.txt", page, anchor)
+			}
 		}
 	}
 }

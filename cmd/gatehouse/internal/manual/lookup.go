@@ -24,7 +24,7 @@ type excerpt struct {
 
 // read returns the page, section or text file that ref names.
 func (b *book) read(ref string) (*excerpt, error) {
-	name, anchor, _ := strings.Cut(ref, "#")
+	name, anchor, _ := strings.Cut(b.follow(ref), "#")
 	file, err := b.find(name)
 	if err != nil {
 		return nil, err
@@ -46,13 +46,37 @@ func (b *book) read(ref string) (*excerpt, error) {
 	return &excerpt{file + "#" + anchor, spellOutLinks(text[s.Start:s.End], file)}, nil
 }
 
-// matches returns the file with the given path or URL, or else all whose paths end in name. Case and extension are optional.
-func (b *book) matches(name string) (ending []string) {
+// follow returns today's reference for a page or section of an earlier release, and any other reference as it is.
+func (b *book) follow(ref string) string {
+	name, anchor, _ := strings.Cut(ref, "#")
+	former := map[string]string{} // keyed by page; empty if only some of its sections have moved
+	for from := range b.moves {
+		page, _, _ := strings.Cut(from, "#")
+		former[page] = b.moves[page]
+	}
+	pages := matches(former, name)
+	if len(pages) != 1 {
+		return ref
+	}
+	if to := b.moves[pages[0]+"#"+asAnchor(anchor)]; to != "" {
+		return to
+	}
+	if len(matches(b.texts, name)) > 0 {
+		return ref
+	}
+	return former[pages[0]]
+}
+
+// asAnchor turns the words of a heading into its anchor.
+func asAnchor(words string) string { return strings.Join(strings.Fields(strings.ToLower(words)), "-") }
+
+// matches returns the key of files with the given path or URL, or else all that end in name. Case and extension are optional.
+func matches(files map[string]string, name string) (ending []string) {
 	name = strings.ToLower(name)
 	stem := strings.TrimSuffix(strings.TrimSuffix(name, ".md"), ".html")
-	for _, file := range slices.Sorted(maps.Keys(b.texts)) {
+	for _, file := range slices.Sorted(maps.Keys(files)) {
 		short := strings.ToLower(strings.TrimSuffix(file, path.Ext(file)))
-		isPicture := b.texts[file] == "" && path.Ext(file) != ".html" // it may have the name of its page
+		isPicture := !isText(file) && path.Ext(file) != ".html" // it may have the name of its page
 		switch {
 		case short == stem && !isPicture, short == "docs/"+stem && !isPicture, strings.HasSuffix(name, strings.ToLower(manual.URL(file))):
 			return []string{file}
@@ -65,7 +89,7 @@ func (b *book) matches(name string) (ending []string) {
 
 // find returns the path of the only file that name matches.
 func (b *book) find(name string) (string, error) {
-	switch found := b.matches(name); {
+	switch found := matches(b.texts, name); {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
@@ -82,7 +106,7 @@ func (b *book) find(name string) (string, error) {
 
 // findSection returns the section with the given anchor or heading, or the only one whose anchor contains it.
 func findSection(p *manual.Page, asked string) (s manual.Section, anchor string, err error) {
-	want := strings.Join(strings.Fields(strings.ToLower(asked)), "-")
+	want := asAnchor(asked)
 	var partial []string
 	known := map[string]string{}
 	for _, one := range p.Sections {

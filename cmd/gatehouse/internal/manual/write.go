@@ -31,7 +31,7 @@ func writeAll(built fs.FS, dir string) error {
 	sum := func(name string, content []byte) string { return fmt.Sprintf("%x  %s\n", sha256.Sum256(content), name) }
 	sums := sumsHeader
 	err := fs.WalkDir(built, ".", func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || name == manual.ContentsFile {
+		if err != nil || d.IsDir() || name == manual.ContentsFile || name == manual.MovesFile {
 			return err
 		}
 		content, err := fs.ReadFile(built, name)

@@ -39,6 +39,21 @@ func TestInBrowser(t *testing.T) {
 		b.Run(`document.querySelector(".nav input").value = "No majority"; document.querySelector(".nav form").requestSubmit()`)
 		b.Click("#results li:first-child a")
 		b.Until(`location.href.endsWith("/manual/runbook.html#no-majority") && document.querySelector("h2:target")`)
+
+		for former, today := range map[string]string{
+			"operations/hsm.html":               "operations/keys.html#use-an-hsm",
+			"operations/hsm.html#wrong-pins":    "operations/keys.html#wrong-pins",
+			"release-notes.html#if-you-run-020": "operations/upgrade.html#from-release-020",
+			"runbook.html#all-servers-are-lost": "runbook.html#the-site-is-lost",
+		} {
+			b.Go(root + "/manual/" + former)
+			b.Until(`location.href.endsWith("/manual/` + today + `")`)
+		}
+
+		b.Go(root + "/manual/operations/tenants.html")
+		b.Run(`void (navigator.clipboard.writeText = async (text) => { window.copied = text })`)
+		b.Click(".code button")
+		b.Until(`document.querySelector(".code button").textContent === "Copied" && /^gatehouse tenant quota .*\ngatehouse tenant usage$/.test(window.copied)`)
 	}
 	b.Go(server.URL + "/manual/search.html?q=%3Cimg+src%3Dx%3E+(%5B")
 	b.Until(`document.getElementById("count").textContent.startsWith("No section")`)

@@ -19,7 +19,7 @@ import (
 	"gatehouse/appliance/base/manual"
 )
 
-//go:embed page.html manual.css search.js
+//go:embed page.html manual.css page.js search.js
 var files embed.FS
 
 const (
@@ -43,6 +43,7 @@ type view struct {
 	Groups         []groupView
 	Contents       []linkView
 	Body           template.HTML
+	Moves          []moveView
 	IsSearch       bool
 }
 
@@ -57,13 +58,14 @@ type linkView struct {
 	Here       bool
 }
 
-// writeAssets adds the style sheet, which starts with the console's colours and sizes, the icon and the script.
+// writeAssets adds the style sheet, which starts with the console's colours and sizes, the icon and the scripts.
 func (b *builder) writeAssets() error {
 	console, err1 := fs.ReadFile(b.Repository, "ui/console.css")
 	mark, err2 := fs.ReadFile(b.Repository, "ui/mark.svg")
 	style, err3 := files.ReadFile("manual.css")
-	script, err4 := files.ReadFile("search.js")
-	if err := errors.Join(err1, err2, err3, err4); err != nil {
+	script, err4 := files.ReadFile("page.js")
+	search, err5 := files.ReadFile("search.js")
+	if err := errors.Join(err1, err2, err3, err4, err5); err != nil {
 		return err
 	}
 	tokens := consoleTokens.Find(console)
@@ -72,7 +74,8 @@ func (b *builder) writeAssets() error {
 	}
 	b.addSiteFile("manual.css", slices.Concat(tokens, style))
 	b.addSiteFile("mark.svg", mark)
-	b.addSiteFile("search.js", script)
+	b.addSiteFile("page.js", script)
+	b.addSiteFile("search.js", search)
 	return nil
 }
 
@@ -91,10 +94,15 @@ func (b *builder) writePages(groups []group) error {
 	for _, p := range b.pages {
 		body, err := p.render()
 		if err == nil {
-			err = write(manual.SiteFile(p.source), view{Title: p.title, Source: p.source, Contents: p.contents(), Body: body})
+			err = write(manual.SiteFile(p.source), view{Title: p.title, Source: p.source, Contents: p.contents(), Body: body, Moves: b.moveViews(p.source)})
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", p.source, err)
+		}
+	}
+	for _, source := range b.formerPages() {
+		if err := write(manual.SiteFile(source), view{Title: "Moved", Body: "<h1>Moved</h1>\n", Moves: b.moveViews(source)}); err != nil {
+			return fmt.Errorf("%s: %w", source, err)
 		}
 	}
 	return write(searchFile, view{Title: "Search", IsSearch: true})

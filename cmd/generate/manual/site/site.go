@@ -1,4 +1,4 @@
-// Package site renders the manual's Markdown as a static site. All links are relative and only the search page has a
+// Package site renders the manual's Markdown as a static site. All links are relative and only the search needs a
 // script, so that the site works from a folder as it does from a node.
 package site
 
@@ -17,6 +17,8 @@ import (
 const (
 	indexSource = "docs/README.md"
 	apiSource   = "docs/api.html"
+	// figuresSource holds the project's own goals beside the figures, so it is no part of the manual.
+	figuresSource = "docs/reference/figures.txt"
 )
 
 // Config holds the input of Build.
@@ -28,7 +30,8 @@ type Config struct {
 
 // Manual is the built manual.
 type Manual struct {
-	// Files holds the sources under their paths in the repository, the site in manual.SiteDir, and manual.ContentsFile.
+	// Files holds the sources under their paths in the repository, the site in manual.SiteDir, manual.ContentsFile and
+	// manual.MovesFile.
 	Files map[string][]byte
 	// Faults lists what the authors must correct: links that are broken or leave the manual, raw HTML, and pages that
 	// the index does not lead to. Such links and HTML are rendered as text.
@@ -42,6 +45,7 @@ type builder struct {
 	sources map[string][]byte
 	pages   []*page // in the order of their paths
 	byPath  map[string]*page
+	moves   map[string]string // today's reference, by the former one
 }
 
 // Build renders the manual. Faults in the pages are part of the result, and not an error.
@@ -74,6 +78,9 @@ func Build(c Config) (*Manual, error) {
 		b.resolveLinks(p)
 	}
 	b.checkReached()
+	if err := b.readMoves(); err != nil {
+		return nil, err
+	}
 	groups := b.navigation()
 	if err := errors.Join(b.writeAssets(), b.writePages(groups), b.writeSearchIndex(), b.writeContents(groups)); err != nil {
 		return nil, err
@@ -92,7 +99,7 @@ func (b *builder) readSources() error {
 		b.sources[name] = content
 	}
 	return fs.WalkDir(b.Repository, "docs", func(name string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && d.Name()[0] != '.' {
+		if err == nil && !d.IsDir() && d.Name()[0] != '.' && name != movesSource && name != figuresSource {
 			b.sources[name], err = fs.ReadFile(b.Repository, name)
 		}
 		return err

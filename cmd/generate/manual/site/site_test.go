@@ -84,13 +84,45 @@ func TestFaults(t *testing.T) {
 		if len(m.Faults) != 1 || !strings.Contains(m.Faults[0].Error(), want) {
 			t.Errorf("%s: faults %v, want %q", text, m.Faults, want)
 		}
-		if active := regexp.MustCompile(`<[^>]*(script|evil|gone|example|passwd|main\.go)`).Find(m.Files["manual/audit/guide.html"]); active != nil {
+		_, body, _ := strings.Cut(string(m.Files["manual/audit/guide.html"]), "<body>")
+		if active := regexp.MustCompile(`<[^>]*(script|evil|gone|example|passwd|main\.go)`).FindString(body); active != "" {
 			t.Errorf("%s: the page has %s", text, active)
 		}
 	}
 	m := build(t, map[string]string{"docs/alone.md": "# Alone\n"})
 	if len(m.Faults) != 1 || !strings.Contains(m.Faults[0].Error(), "docs/alone.md: the index does not lead") {
 		t.Errorf("a page without a link to it: %v", m.Faults)
+	}
+}
+
+func TestMoves(t *testing.T) {
+	m := build(t, map[string]string{
+		"docs/moved.txt": "# A comment.\nold/page.md run/book.md\nold/page.md#part run/book.md#old\naudit/guide.md#gone run/book.md#no-majority\n",
+	})
+	if len(m.Faults) > 0 || m.Files["manual/moved.txt"] != nil {
+		t.Errorf("faults %v, or the list itself is served", m.Faults)
+	}
+	for name, parts := range map[string][]string{
+		"manual/old/page.html": {`This page is now at <a href="../run/book.html">Book</a>`,
+			`id="part">This section is now at <a href="../run/book.html#old">No majority</a>`},
+		"manual/audit/guide.html": {`id="gone">This section is now at <a href="../run/book.html#no-majority">`},
+		"moves.json":              {`"docs/old/page.md":"docs/run/book.md"`},
+	} {
+		for _, part := range parts {
+			if !strings.Contains(string(m.Files[name]), part) {
+				t.Errorf("%s lacks %s:\n%s", name, part, m.Files[name])
+			}
+		}
+	}
+	for line, want := range map[string]string{
+		"old.md":                         "is not a former address",
+		"run/book.md#old audit/guide.md": "still exists",
+		"old.md run/book.md#gone":        "does not exist",
+		"old.md#part run/book.md":        "needs a line of its own",
+	} {
+		if m := build(t, map[string]string{"docs/moved.txt": line}); len(m.Faults) != 1 || !strings.Contains(m.Faults[0].Error(), want) {
+			t.Errorf("%s: faults %v, want %q", line, m.Faults, want)
+		}
 	}
 }
 
