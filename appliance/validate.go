@@ -177,7 +177,8 @@ func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
 			all.add("certificate", fmt.Errorf("%s expired on %s: clients will reject it", cert.File(), end.Format(time.DateOnly)))
 		}
 		if names := cert.MissingNames(c.certificateConfig()); len(names) > 0 {
-			all.add("name", fmt.Errorf("the node's certificate does not include %s: see 'gatehouse help run'", strings.Join(names, ", ")))
+			all.add("name", fmt.Errorf("the node's certificate does not include %s: see 'gatehouse manual docs/operations/configure.md'",
+				strings.Join(names, ", ")))
 		}
 	}
 	all = append(all, c.Capture.warnings(c.Now())...)

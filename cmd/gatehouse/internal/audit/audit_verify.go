@@ -27,46 +27,16 @@ func verifyBundleCommand() cli.Command {
 	return cli.Command{
 		Name: "audit verify", Plain: true, Args: "BUNDLE --trust FILE", Summary: "verify a bundle of the audit log, offline",
 		Manual: `
-Verifies a bundle written by 'gatehouse audit export'. The command works offline and
-does not rely on any node. It checks that the bundle begins where your previous bundle
-ended. It checks that every record between two signed checkpoints is present exactly
-once, in order and unchanged. It also checks that the system log has recorded (anchored)
-the checkpoints. Nothing inside the bundle is trusted: its keys.jsonl and report.html
-are for information only. Use - as BUNDLE to read standard input.
+Verifies a bundle written by 'gatehouse audit export', offline. It checks that the bundle
+begins where your previous one ended, that every record is present once, in order and
+unchanged, and that the system log has anchored the checkpoints. Nothing inside the
+bundle is trusted. Use - as BUNDLE to read standard input. The procedure, also after a
+restore, is in docs/audit/guide.md.
 
---trust names your policy (docs/spec/audit-bundle.md). It contains the logs' keys, as
-printed by 'gatehouse audit trust', and the witnesses that must have cosigned. Confirm
-the keys with the bank over a different channel than the bundles.
-
---state names the file that records what you verified last. Keep one state file for each
-tenant. The file is updated after each good bundle, and the tenant's next bundle must
-begin where that bundle ended. This reveals withheld records and rewritten logs. Make
-sure that only you can write to the file. A lock file, FILE.lock, prevents concurrent
-runs. If your first bundle does not start at the beginning of its log, accept it with
---first-use.
-
-After a disaster recovery, the log is closed with the events that survived, and
-continues in a new epoch. If you had already verified events that did not survive, the
-command reports a loss (exit code 32). It cannot tell such a loss from deliberate
-truncation. Once you know the reason, use --accept-loss with the number of missing
-events. Only that exact loss is accepted, and the state file records it. You can verify
-a bundle of the closed epoch ('audit export --epoch') before or after a bundle of the
-new epoch.
-
---nonce is the text that you gave the bank before the export. A bundle that lacks the
-nonce is older than your request.
-
---secret decrypts the personal data that was disclosed to your key ('gatehouse
-audit keygen --disclosure'). --disclosed writes that data to a file (mode 0600) as JSON
-lines, with the fields seq, action, subject, field and value.
-
---report counts a report from the verified events. Unlike the report.html in the bundle,
-it does not rely on the bank. It repeats what the verdict does not prove, and lists the
-hashes of the rules, settings and lists in force.
-
-If a log contradicts itself (exit code 31), the evidence is written to BUNDLE.fork.json
-or the file named by --evidence. Anyone who has your policy can check it with 'gatehouse
-audit fork'.
+Confirm the keys in --trust with the bank over another channel than the bundles. Keep one
+--state file for each tenant, where only you can write; FILE.lock prevents concurrent
+runs. --disclosed writes JSON lines with seq, action, subject, field and value (mode
+0600). With exit code 31, the evidence is in BUNDLE.fork.json, or the file --evidence.
 
 Exit codes (the checks run in this order, and the first failure sets the code):
    0  good: nothing is missing, altered or out of order

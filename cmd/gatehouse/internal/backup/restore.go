@@ -23,47 +23,19 @@ cluster invite'). Erased people stay erased, and revoked credentials stay revoke
 Use it if all nodes are lost. If any node is left, use 'gatehouse data recover' instead.
 On a bare server, 'gatehouse install --restore' also sets up the service.
 
-The restored cluster takes over the backup, and the old cluster can no longer write to
-it. The command therefore first watches the backup for 60 seconds, and fails if any
-cluster is still using it, even an idle one. --cluster-is-gone skips this check.
+The restored cluster takes over the backup, so the command first watches it for 60
+seconds, and fails if a cluster still uses it. NEVER START A FORMER NODE AGAIN. The node
+fetches the pictures after it has started: keep the backup available until 'gatehouse
+cluster status' shows none missing. Repeat any erasure that was requested after the
+printed time, and send auditors the new keys ('gatehouse audit trust').
 
-NEVER START A FORMER NODE AGAIN: clients that still reach it would not notice that they
-are using the old cluster.
+--copy makes a trial restore beside production, and leaves the backup unchanged. --until
+restores an earlier time, and lists what it did not undo. If pieces are damaged and there
+is no better copy, --accept-loss stops at the last good one. An interrupted restore
+continues if you repeat the command. The procedures are in docs/operations/restore.md.
 
-If the backup is read-only, the restored cluster starts with backup disabled. A second
-backup is never taken over, so you must enable it again.
-
---copy makes a trial restore while the production cluster keeps running. It does not
-change the backup. The copy has no backup, sends no webhooks and forwards no audit
-events. It holds real personal data, and later erasures do not apply to it. Delete the
-copy when you are done.
-
-The node fetches the pictures from the backup after it has started, beginning with those
-that clients request. Keep the backup available to the node at the same path or address
-until 'gatehouse cluster status' shows no missing pictures.
-
-Changes that were not yet backed up (at most the last minute) are lost. This includes
-erasures, so repeat any erasure that was requested after the printed time. Each audit
-log is closed and continues in a new epoch, whose first events record the restore. Send
-auditors the new keys: 'gatehouse audit trust'.
-
-If pieces of the backup are damaged or missing, the command fails. Look for another copy
-of the backup first. If there is none, use --accept-loss: it restores up to the last
-good piece and reports what is lost.
-
---until restores the state of an earlier time, for example just before a mistake.
-'gatehouse backup info' shows the available times. Verifications, results, lists and
-settings return to their state at that time. Erasures and revocations are not undone,
-and the audit logs keep every event. The legal holds of that time apply, as well as the
-current legal holds. All users must sign in again. The command lists everything that it
-did not undo.
-
-The command creates a new key file for the node, at the path given by --seal-file. Add
-other ways to unseal the node once it runs: 'gatehouse seal add'. A restore that was
-interrupted continues if you repeat the command.
-
-With --hsm-library, --hsm-token and --hsm-pin-file, the node gets an HSM slot and no key
-file. The restore needs no key that the former nodes had in the HSM.
+The node gets a new key file, or with the --hsm flags an HSM slot. No key of the former
+nodes is needed.
 
 Exit codes: 0 done; 1 refused, nothing was changed; 2 wrong usage; 12 the directory is not
 empty or cannot be used; 13 the backup needs a newer release.

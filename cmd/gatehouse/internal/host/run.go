@@ -33,117 +33,27 @@ func RunCommand() cli.Command {
 		Name: "run", Summary: "run a node in the foreground", Args: "--config FILE | --data DIR",
 		Manual: `
 Runs a node on a data directory, which is created at the first start. It serves the
-API over HTTPS (TLS 1.3) until it is interrupted, and then completes the requests in
-progress.
+API and the console over HTTPS until it is interrupted, and then completes the requests
+in progress. 'gatehouse install' sets the node up as a service.
 
-Settings come from the configuration file (--config) and from flags. Flags override the
-file. Each flag below, except --config, --json and --jsonl, is also a key of the file.
-'gatehouse config example' prints an example file, and 'gatehouse config check' tests
-whether the node would start. 'gatehouse install' sets the node up as a service.
+Settings come from the file --config and from flags, which override it. Each flag below,
+except --config, --json and --jsonl, is also a key of the file.
 
-A new node refuses to start if the file has an ambiguous YAML value, such as 030
-(octal). A node that has run before logs an error and starts anyway.
+The first start creates a self-signed certificate (DIR/tls/cert.pem) and a key file
+(DIR.seal). Anyone who has both the data and the key file can read everything. Each start
+prints a new setup code until you use one with 'gatehouse setup'.
 
-The first start prints a one-time setup code. Use it with 'gatehouse setup' to get
-the first administrator's credential. Until then, every start prints a new code.
+The manual explains the settings:
 
-Keys: the first start creates a key file beside the data directory (DIR.seal, or
---seal-file), which unseals the node at every start. Anyone who has both the data and
-the key file can read everything, so move the file to another medium, and add a
-passphrase or shares ('gatehouse seal add'). After moving it, start the node with
---seal-file and the new path, which it then remembers. Without a key file the node
-starts sealed and waits for 'gatehouse unseal'.
-
-HSM: with --hsm-library, --hsm-token and --hsm-pin-file, 'gatehouse seal add hsm' adds
-a slot in a PKCS#11 token. The node then unseals itself without a key file.
-
-Console: reviewers, compliance, auditors and administrators open
-https://HOST:PORT/console in a browser. With --console, the console has an address of
-its own, so that a firewall can separate staff from branch systems.
-
-Capture page: customers open the links of 'gatehouse session link' on their own phones.
-With --capture, the page has an address of its own that serves nothing else, so that a
-reverse proxy can publish it. --capture-url is the proxy's public address, with which
-the links start; give every node the same one. --capture-proxy names the proxy, so that
-the rate limits apply to each customer's address and not to the proxy's.
-
-Certificate: the node creates a self-signed certificate at the first start
-(DIR/tls/cert.pem), which clients pin with --ca. The certificate includes the names from
---name and --listen. If you change these names later, the node keeps the certificate,
-because clients would reject a new one. It only reports the missing names. To add them,
-delete cert.pem, restart the node, and give the new file to all clients.
-
-To use the bank's own certificate, pass --certificate and --key. The node reloads these
-files when they change, without a restart. So it does --capture-certificate and
---capture-key.
-
-Cluster: --peer sets the address at which other nodes connect to this one. It is
-remembered for later starts. A node needs it to invite others ('gatehouse cluster
-invite') or to join a cluster ('gatehouse cluster join'). When a cluster node starts, it
-waits until a majority of the voting nodes answers. Meanwhile /livez works, and all
-other requests fail with an error that explains the wait. A leader that is shut down
-normally hands over leadership first.
-
---forward sends every audit event to the bank's own log collection, in order and at
-least once, without delaying requests. It takes one of two forms:
-
-  syslog+tls://HOST:6514?ca=FILE   syslog over TLS (RFC 5424). Add cert=FILE&key=FILE
-                                   if the receiver requires a client certificate, and
-                                   name=HOST if its own certificate has another name
-  file:///PATH                     lines of JSON; logrotate may move the file
-
-Add from=now to skip earlier events. 'gatehouse status' and the metrics show how far
-behind each destination is. In a cluster the leader forwards, so after a change of
-leader the JSON lines are spread over several nodes: collect them from all nodes, and
-sort by log and seq.
-
-Events are up to 17 KiB long. Many syslog receivers cut messages at 2 or 8 KiB: raise
-their limit (rsyslog: maxMessageSize), or add max=BYTES to get a summary of each event
-that is longer.
-
-Faces: only a person who was approved is enrolled as a customer. The faces of other
-applicants are kept for --applicant-days, or until their case is decided if that is
-later. If the same face is used with several documents in that time, the session goes to
-review (duplicate.attempts). Start every node of a cluster with the same values of
---applicant-days and --applicant-documents.
-
-Specimens (the fictional state UTO, an overprint such as SPECIMEN, an all-zero number)
-are never approved automatically. For a demonstration, --accept-specimens or
-GATEHOUSE_ACCEPT_SPECIMENS=1 waives this one check. The waiver is shown by 'gatehouse
-status' and in each affected decision. Use the same setting on all nodes. Test tenants
-need no flag.
-
-Demo: --demo prints a link that signs in to the console with every role, without a
-password or an authenticator. It works after 'gatehouse setup', until the node stops.
-The flag needs a new directory or one that was created with it, a loopback address, and
-no --peer. A demo directory never starts without the flag.
-
-Webhooks ('gatehouse help webhook add') are sent only to private networks (10.0.0.0/8,
-172.16.0.0/12, 192.168.0.0/16, fc00::/7). If --webhook-allow is set, they are sent only
-to the networks that it lists. To send to the node's own addresses (127.0.0.1), you must
-list them. Link-local addresses and the metadata services of clouds are never allowed.
-Certificates must come from a CA that the host trusts, or that is in the file given by
---webhook-ca. In a cluster the leader sends, so start every node with the same settings.
-Both flags also apply to connectors ('gatehouse help connector list').
-
-The identity provider that signs in a tenant's staff ('gatehouse help user provider
-set') must also be in a private network. If --provider-allow is set, the provider must
-be in one of the networks that it lists.
-
-The node logs to standard error. The log contains no personal data and no keys. The node
-needs no signal after a log rotation or for a new certificate. SIGHUP applies 'workers'
-and 'device' if they have changed in the configuration file; see also 'gatehouse help
-cluster resize'. To be able to add a GPU that way, start the node with --runtime.
-
-User: run the node as a dedicated user, not as root. To hand an existing node to another
-user, stop it and run 'chown -R USER DIR DIR.seal'.
+  docs/operations/configure.md    TLS certificate, load balancer, capture page
+  docs/operations/keys.md         key file, HSM
+  docs/operations/monitoring.md   logs, --forward
+  docs/evaluate/architecture.md   ports, --webhook-allow, --provider-allow
 
 Exit codes: 0 stopped on request; 1 failure; 2 wrong usage; 10 the disk is full; 11 the
-disk failed; 12 the log, state, keys or signed checkpoints are damaged or inconsistent
-('gatehouse data check' shows details), or the node is already running and this is a
-copy of its data directory; 13 a newer release of gatehouse wrote an entry that this one
-does not know; 14 the node was removed from its cluster; 15 a promoted standby has
-replaced the cluster. After exit codes 12 to 15, a restart does not help.
+disk failed; 12 the data is damaged ('gatehouse data check'), or is a copy of a running
+node's; 13 the log needs a newer release; 14 the node was removed from its cluster; 15 a
+promoted standby has replaced the cluster. After 12 to 15, a restart does not help.
 
 Example:
   gatehouse run --data /var/lib/gatehouse --listen 0.0.0.0:8443 --name idv.bank.example`,
@@ -418,7 +328,8 @@ func (r *runFlags) printStartupInfo(c *cli.Call, n *appliance.Node) {
 		fmt.Fprintf(c.Out, "  capture      %s (listens on %s)\n", s.Capture, n.CaptureAddress())
 	}
 	if len(s.MissingNames) > 0 {
-		fmt.Fprintf(c.Out, "  missing      %s (clients cannot connect by this name; see 'gatehouse help run')\n", strings.Join(s.MissingNames, ", "))
+		fmt.Fprintf(c.Out, "  missing      %s (clients cannot connect by this name; see 'gatehouse manual docs/operations/configure.md')\n",
+			strings.Join(s.MissingNames, ", "))
 	}
 	if s.DemoLink != "" {
 		fmt.Fprintf(c.Out, "  demo         %s (the browser will warn about a self-signed certificate)\n", s.DemoLink)
