@@ -126,15 +126,22 @@ AVX2 static inline bool add8(__m256 sum[3], const bitmap *p, const double x[8], 
   return true;
 }
 
-// sample8 computes eight pixels of an affine warp from the samples at from, which it advances.
-AVX2 static void sample8(float *restrict row, const bitmap *restrict p, point *restrict from, int all, double dx, double dy, bool replicate) {
+// sample8 computes eight pixels from the samples at from, which it advances by step.
+AVX2 static void sample8(float *restrict row, const bitmap *restrict p, point *restrict from, int all, point step, bool affine, bool replicate) {
   const float weight = 1 / (float)all;
   __m256 sum[3] = {0};
   for (point *f = from; f < from + all; f++) {
     double x[9] = {f->x}, y[9] = {f->y};
     for (int i = 0; i < 8; i++)
-      x[i + 1] = x[i] + dx, y[i + 1] = y[i] + dy;
+      x[i + 1] = x[i] + step.x, y[i + 1] = y[i] + step.y;
     f->x = x[8], f->y = y[8];
+    if (!affine) {
+      double w[8];
+      for (int i = 0; i < 8; i++)
+        w[i] = f->w, f->w += step.w;
+      for (int i = 0; i < 8; i++)
+        x[i] /= w[i], y[i] /= w[i];
+    }
     if (add8(sum, p, x, y, weight, replicate))
       continue;
     rgb v[8];
@@ -160,9 +167,9 @@ void gh_sample(float *row, int32_t n, int32_t y, const uint8_t *pix, int32_t wid
     from[k].w = m[6] * u + m[7] * v + m[8];
   }
   int i = 0;
-  if (avx2 && affine && (int64_t)width * height < INT32_MAX / 3)
+  if (avx2 && (int64_t)width * height < INT32_MAX / 3)
     for (; i + 8 <= n; i += 8)
-      sample8(row + 3 * i, &p, from, all, m[0], m[3], replicate);
+      sample8(row + 3 * i, &p, from, all, (point){m[0], m[3], m[6]}, affine, replicate);
   for (; i < n; i++) {
     rgb sum = {0};
     for (point *f = from; f < from + all; f++) {
