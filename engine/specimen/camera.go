@@ -69,7 +69,7 @@ func (v *cameraView) applyLighting(p *picture.Picture, r *rand.Rand) {
 			along := cos*(float64(x)/float64(p.Width)-0.5) + sin*(float64(y)/float64(p.Height)-0.5)
 			gain := 1 - depth*(along+0.5)
 			gloss := 0.0
-			dx, dy := v.toDocument.apply(float64(x)+0.5, float64(y)+0.5)
+			dx, dy := v.toDocument.Apply(float64(x)+0.5, float64(y)+0.5)
 			dx, dy = (dx-x0)/rx, (dy-y0)/ry
 			if d := dx*dx + dy*dy; d < 9 {
 				gloss = alpha * math.Exp(-d)

@@ -36,9 +36,9 @@ func Photograph(p *picture.Picture, seed uint64) (*picture.Picture, error) {
 
 // cameraView is the document's position in the photograph.
 type cameraView struct {
-	width, height int        // size of the photograph
-	toDocument    homography // maps the photograph's pixels to the document's
-	reduction     float64    // document pixels per photograph pixel
+	width, height int               // size of the photograph
+	toDocument    picture.Transform // maps the photograph's pixels to the document's
+	reduction     float64           // document pixels per photograph pixel
 	docW, docH    float64
 }
 
@@ -59,7 +59,8 @@ func newCameraView(p *picture.Picture, r *rand.Rand) *cameraView {
 		y := (c[1] + 0.08*(r.Float64()-0.5)) * k * v.docH
 		corners[i] = [2]float64{float64(v.width)/2 + x*cos - y*sin, float64(v.height)/2 + x*sin + y*cos}
 	}
-	v.toDocument = homographyFromSquare(corners).inverse().scaled(v.docW, v.docH)
+	toSquare, _ := picture.Perspective(corners).Invert()
+	v.toDocument = toSquare.Then(picture.Affine(v.docW, 0, 0, 0, v.docH, 0))
 	return v
 }
 
@@ -71,7 +72,7 @@ func (v *cameraView) render(p *picture.Picture, t *tabletop) *picture.Picture {
 	for y := range v.height {
 		for x := range v.width {
 			px := out.Pix[3*(y*v.width+x):][:3]
-			dx, dy := v.toDocument.apply(float64(x)+0.5, float64(y)+0.5)
+			dx, dy := v.toDocument.Apply(float64(x)+0.5, float64(y)+0.5)
 			outside := max(-dx, dx-v.docW, -dy, dy-v.docH) / v.reduction // in pixels
 			if outside < 0.5 {
 				v.samplePixel(p, x, y, n, px)
@@ -92,7 +93,7 @@ func (v *cameraView) samplePixel(p *picture.Picture, x, y, n int, px []byte) {
 	const one = 256
 	var sum [3]int
 	for i := range n * n {
-		dx, dy := v.toDocument.apply(float64(x)+(float64(i%n)+0.5)/float64(n), float64(y)+(float64(i/n)+0.5)/float64(n))
+		dx, dy := v.toDocument.Apply(float64(x)+(float64(i%n)+0.5)/float64(n), float64(y)+(float64(i/n)+0.5)/float64(n))
 		left := int(min(max(dx-0.5, 0), float64(p.Width-1)) * one)
 		top := int(min(max(dy-0.5, 0), float64(p.Height-1)) * one)
 		fx, fy := left%one, top%one
@@ -114,46 +115,4 @@ func (v *cameraView) samplePixel(p *picture.Picture, x, y, n int, px []byte) {
 	for c := range 3 {
 		px[c] = uint8((sum[c]/(n*n) + one*one/2) / (one * one))
 	}
-}
-
-// homography is a row-major projective transform of the plane.
-type homography [9]float64
-
-// apply maps a point.
-func (m homography) apply(x, y float64) (float64, float64) {
-	w := 1 / (m[6]*x + m[7]*y + m[8])
-	return (m[0]*x + m[1]*y + m[2]) * w, (m[3]*x + m[4]*y + m[5]) * w
-}
-
-// homographyFromSquare maps the unit square to four corners, clockwise from the upper left (Heckbert,
-// Fundamentals of Texture Mapping, 1989, 2.2.3).
-func homographyFromSquare(q [4][2]float64) homography {
-	x1, y1 := q[1][0]-q[2][0], q[1][1]-q[2][1]
-	x2, y2 := q[3][0]-q[2][0], q[3][1]-q[2][1]
-	sx, sy := q[0][0]-q[1][0]+q[2][0]-q[3][0], q[0][1]-q[1][1]+q[2][1]-q[3][1]
-	det := x1*y2 - x2*y1
-	g, h := (sx*y2-x2*sy)/det, (x1*sy-sx*y1)/det
-	return homography{
-		q[1][0] - q[0][0] + g*q[1][0], q[3][0] - q[0][0] + h*q[3][0], q[0][0],
-		q[1][1] - q[0][1] + g*q[1][1], q[3][1] - q[0][1] + h*q[3][1], q[0][1],
-		g, h, 1,
-	}
-}
-
-// inverse returns the inverse transform, up to an irrelevant scale factor.
-func (m homography) inverse() homography {
-	return homography{
-		m[4]*m[8] - m[5]*m[7], m[2]*m[7] - m[1]*m[8], m[1]*m[5] - m[2]*m[4],
-		m[5]*m[6] - m[3]*m[8], m[0]*m[8] - m[2]*m[6], m[2]*m[3] - m[0]*m[5],
-		m[3]*m[7] - m[4]*m[6], m[1]*m[6] - m[0]*m[7], m[0]*m[4] - m[1]*m[3],
-	}
-}
-
-// scaled returns the transform with its output scaled by x and y.
-func (m homography) scaled(x, y float64) homography {
-	for i := range 3 {
-		m[i] *= x
-		m[3+i] *= y
-	}
-	return m
 }
