@@ -26,6 +26,16 @@ type detections struct {
 	done     [2]bool
 	lines    []box
 	detected bool
+	outlines []scoredQuad
+	outlined bool
+}
+
+// quads returns the possible outlines in the picture, best first, searching for them on first use.
+func (o *detections) quads() []scoredQuad {
+	if !o.outlined && !isTooSmall(o.p) {
+		o.outlines, o.outlined = newEdgeMap(o.p).quads(), true
+	}
+	return o.outlines
 }
 
 // textLines returns the lines of text in the whole picture, detecting them on first use.

@@ -66,7 +66,7 @@ func (d *Document) readBarcodes(ctx context.Context, sides []*side, uidai []*x50
 		return best.isFinal()
 	}
 	for _, s := range slices.Backward(sides) {
-		_, err := barcode.Scan(ctx, s.detections.p, func(symbol barcode.Symbol) bool { return keep(parseBarcode(symbol, uidai)) })
+		_, err := barcode.Scan(ctx, s.whole.p, func(symbol barcode.Symbol) bool { return keep(parseBarcode(symbol, uidai)) })
 		if errors.Is(err, barcode.ErrDamaged) {
 			keep(&barcodeData{Barcode: Barcode{Problem: err.Error()}})
 		}

@@ -30,7 +30,7 @@ func TestBarcodeOnTheBackFillsTheFields(t *testing.T) {
 		r, _, _, _ := symbol.At(i/3%back.Width, i/3/back.Width).RGBA()
 		back.Pix[i] = byte(r)
 	}
-	sides := []*side{{detections: &detections{p: picture.New(50, 50)}}, {detections: &detections{p: back.Resize(3*back.Width, 3*back.Height).Rotate(1)}}}
+	sides := []*side{newSide(nil, picture.New(50, 50)), newSide(nil, back.Resize(3*back.Width, 3*back.Height).Rotate(1))}
 	d := withPrintedValues(map[string]string{FieldSurname: "HOLLOWAY"})
 	if err := d.readBarcodes(t.Context(), sides, nil); err != nil {
 		t.Fatal(err)

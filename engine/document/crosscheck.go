@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/agnivade/levenshtein"
+
 	"gatehouse/engine/document/mrz"
 )
 
@@ -179,7 +181,10 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 		}
 		field := d.Fields[name]
 		f := d.checkField(name, lines)
-		if f.agreement == Conflicts && f.slight && poor {
+		if hidden := d.hiddenLine(name, f); hidden != nil {
+			f.agreement, f.visual, f.mismatch = "", "", hidden
+			d.Print.Legible, hidden.sheet.obstructed = false, true
+		} else if f.agreement == Conflicts && f.slight && poor {
 			f.agreement, f.visual = "", ""
 		}
 		d.Fields[name] = newField(FromMRZ, field.Value).withPrint(f.visual, f.agreement)
@@ -191,11 +196,43 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 			d.Conflicts = append(d.Conflicts, Conflict{name, field.Value, f.visual})
 		case f.mismatch == nil && !poor && name != fieldSurname && name != fieldGiven:
 			excused = 1
+		case slices.ContainsFunc(lines, func(l printedLine) bool { return d.isMisread(name, &l) }):
+			d.Print.Legible = false // The field is there, but was not read.
 		}
 	}
 	d.Print.Sufficient = d.Print.Confirmed+excused == d.Print.Compared && d.Print.Confirmed >= minConfirmed && !d.hasOmittedGivenNames(lines)
 	d.Trusted = d.isTrusted()
 	d.checkAccents()
+}
+
+// hiddenLine returns the line of a field if it differs from the MRZ only where glare, a cover or blur hides it. Such a line neither
+// contradicts the MRZ nor confirms it.
+func (d *Document) hiddenLine(field string, f fieldMatch) *printedLine {
+	forms := d.wholeForms(field)
+	switch {
+	case f.mismatch != nil && f.mismatch.hidesDifference(forms, f.slight):
+		return f.mismatch
+	case f.agreement == Similar && len(f.lines) == 1 && f.lines[0].hidesDifference(forms, false):
+		return f.lines[0]
+	}
+	return nil
+}
+
+// isMisread reports whether a line is close to a field's value, but was read without confidence or cannot be such a value at all.
+func (d *Document) isMisread(field string, l *printedLine) bool {
+	const most = 2 // characters
+	forms, text := d.wholeForms(field), alphanumeric(l.text)
+	doubtful := l.score < minConflictScore || (field == fieldBirth || field == fieldExpiry) && len(d.datesIn(l.text)) == 0
+	return doubtful && len(text) > 2*most && !d.matchesField(*l) &&
+		(l.isRemnantOf(forms) || slices.ContainsFunc(forms, func(f string) bool { return levenshtein.ComputeDistance(text, alphanumeric(f)) <= most }))
+}
+
+// wholeForms returns the forms in which a field's whole value may be printed.
+func (d *Document) wholeForms(field string) []string {
+	if field == fieldSurname || field == fieldGiven {
+		return []string{d.Fields[field].Value}
+	}
+	return d.printedForms(field)
 }
 
 // minConfirmed is the minimum number of confirmed fields. It keeps an MRZ with few fields from passing on

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/picture"
 )
 
 func TestDatesIn(t *testing.T) {
@@ -52,7 +53,7 @@ func lineIn(b box, right vec, text string) *line {
 
 // page is an upright sheet with these lines.
 func page(lines ...*line) []printedLine {
-	return (&sheet{right: vec{1, 0}, lines: lines}).printedLines()
+	return (&sheet{p: picture.New(1, 1), right: vec{1, 0}, lines: lines}).printedLines()
 }
 
 // mrzOnly returns a document of which only the MRZ was read, with certainty.

@@ -29,8 +29,20 @@ type cell [cellW * cellH]float32
 // blurs are the Gaussian sigmas, in samples, that model camera blur.
 var blurs = [...]float64{0, 0.9, 1.6}
 
-// typeface holds the glyph templates of mrz.Alphabet at one blur level.
-type typeface [mrz.Symbols]cell
+// typeface holds the glyph templates of mrz.Alphabet at one blur level, and then a second filler.
+type typeface [mrz.Symbols + 1]cell
+
+// flatFiller is the height of the second filler relative to the first. Some cuts of OCR-B have the mathematical sign, which is
+// lower than the capitals.
+const flatFiller = 0.72
+
+// match returns the correlation of a cell with character i.
+func (t *typeface) match(c *cell, i int) float64 {
+	if mrz.Alphabet[i] == '<' {
+		return max(c.correlation(&t[i]), c.correlation(&t[mrz.Symbols]))
+	}
+	return c.correlation(&t[i])
+}
 
 var typefaces = sync.OnceValue(func() *[len(blurs)]typeface {
 	var out [len(blurs)]typeface
@@ -47,9 +59,12 @@ var typefaces = sync.OnceValue(func() *[len(blurs)]typeface {
 	pitch := float64(w) / float64(mrz.Symbols)
 	ink := picture.Target{Width: cellW, Height: cellH, Colour: picture.Grey, Mean: []float32{255}, Std: []float32{-255}}
 	for b, sigma := range blurs {
-		for i := range mrz.Symbols {
-			g := &out[b][i]
-			p.Warp(g[:], &ink, picture.Crop(float64(i)*pitch, 0, pitch, float64(h), cellW, cellH), picture.Replicate)
+		for i := range out[b] {
+			g, column, height := &out[b][i], i, float64(h)
+			if i == mrz.Symbols {
+				column, height = mrz.Index('<'), height/flatFiller
+			}
+			p.Warp(g[:], &ink, picture.Crop(float64(column)*pitch, (float64(h)-height)/2, pitch, height, cellW, cellH), picture.Replicate)
 			g.blur(sigma)
 			g.normalise()
 		}

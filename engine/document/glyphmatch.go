@@ -40,6 +40,7 @@ var (
 type glyphScores struct {
 	grid         grid
 	correlations []mrz.Probabilities // correlation of each cell with each glyph, -1 to 1
+	offsets      [][2]float64        // where each character lies from its cell, in pitches
 	median       float64             // median of the cells' best correlations; unusable below minLineCorrelation
 	minVisible   float64             // minimum correlation of a visible character
 }
@@ -66,6 +67,7 @@ func (s *strip) matchGlyphs(g grid, grammar []mrz.Set, t *typeface) (out glyphSc
 		}
 	}
 	line := make([]byte, g.n)
+	out.offsets = at
 	out.median = slices.Sorted(slices.Values(best))[g.n/2]
 	for k := range g.n {
 		if out.isUsable() && best[k] < out.median-minOutlierGap {
@@ -105,7 +107,7 @@ func (s *strip) correlateCell(out *glyphScores, k int, drift [2]float64, nudges 
 		d = [2]float64{drift[0] + d[0], drift[1] + d[1]}
 		s.sample(&out.grid, k, d[0], d[1], &c)
 		for i := range mrz.Symbols {
-			v := c.correlation(&t[i])
+			v := t.match(&c, i)
 			out.correlations[k][i] = max(out.correlations[k][i], float32(v))
 			if v > best && set.Has(i) {
 				best, at = v, d
@@ -174,7 +176,36 @@ func matchLines(p *picture.Picture, boxes []box, right vec, read []decodedLine, 
 			l.glyphScores = l.matchOnNeighbourGrid(lines[clearest].grid, grids[i], grammars[i], face)
 		}
 	}
+	alignLines(lines, grids, grammars, face)
+	matchOwnFillers(lines, read)
 	return lines, true
+}
+
+// alignLines moves a line that begins a character before or after the others onto their grid, if more of it is then visible. That
+// happens if the recogniser miscounts a long run of fillers. own holds each line's estimated grid.
+func alignLines(lines []matchedLine, own []grid, grammars [][]mrz.Set, t *typeface) {
+	for i := range lines {
+		for j := range lines {
+			l, other := &lines[i], &lines[j]
+			shift := max(math.Abs(l.grid.x[0]-other.grid.x[0]), math.Abs(l.grid.x[2]-other.grid.x[2]))
+			if shift < l.grid.pitch()/2 || !other.isUsable() || l.unseen() == 0 {
+				continue
+			}
+			if moved := l.matchOnNeighbourGrid(other.grid, own[i], grammars[i], t); moved.isUsable() && moved.unseen() < l.unseen() {
+				l.glyphScores, l.shifted = moved, true
+			}
+		}
+	}
+}
+
+// unseen counts the cells that match no character.
+func (s *glyphScores) unseen() (n int) {
+	for k := range s.correlations {
+		if like, _ := s.bestChar(k, ^mrz.Set(0)); like < s.minVisible {
+			n++
+		}
+	}
+	return n
 }
 
 // matchesText reports whether most cells match the characters of text.

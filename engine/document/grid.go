@@ -57,7 +57,7 @@ func (s *strip) fitScore(g *grid, text string, t *typeface) float64 {
 	for k := range g.n {
 		if i := mrz.Index(text[k]); i >= 0 {
 			s.sample(g, k, 0, 0, &c)
-			sum += max(0, c.correlation(&t[i]))
+			sum += max(0, t.match(&c, i))
 		}
 	}
 	return sum / float64(g.n)

@@ -20,7 +20,7 @@ const (
 // readLicenceLine adds the values of a driving licence's one-line MRZ to a side whose print has been read. The
 // line does not name the holder, so it does not become the document's MRZ.
 func (r *Reader) readLicenceLine(ctx context.Context, s *side) error {
-	found, err := r.findLicenceLine(ctx, s.detections)
+	found, err := r.findLicenceLine(ctx, s.whole)
 	if err != nil || found == nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/picture"
 )
 
 // Limits for a printed line on the same card as a portrait. Lengths are multiples of the distance from the eyes to the mouth.
@@ -14,7 +15,7 @@ const (
 	minLinkHeight   = 0.18 // at least 0.22 on the same specimens
 )
 
-// minStraightCosine limits a card's skew to 15 degrees from a quarter turn. Beyond that, the face detector often misses the card's
+// minStraightCosine limits the skew of a card without an outline to 15 degrees. Beyond that, the face detector often misses the card's
 // portrait, and a face next to the card could pass for it.
 const minStraightCosine = 0.965
 
@@ -42,27 +43,25 @@ func (d *Document) findLink(lines []printedLine) []fieldMatch {
 }
 
 // link records whether, and where, the lines of this side repeat the MRZ of main.
-func (d *Document) link(main *Document, lines []printedLine) {
+func (s *side) link(main *Document, lines []printedLine) {
 	for _, m := range main.findLink(lines) {
 		var places []linePlace
 		for _, l := range m.lines {
-			places = append(places, l.place(d.Mirrored || main.Mirrored))
+			places = append(places, l.place(s.sheetToWhole(l.sheet).Then(s.wholeToOriginal())))
 		}
-		d.links = append(d.links, places)
+		s.links = append(s.links, places)
 	}
 }
 
-// place locates the line in the original picture. mirrored says that the line was read in its mirror image.
-func (l *printedLine) place(mirrored bool) linePlace {
-	p := l.sheet.p
-	centre, down := l.c, l.v()
+// place locates the line in the original picture, into which toOriginal maps its sheet.
+func (l *printedLine) place(toOriginal picture.Transform) linePlace {
+	down := l.v().times(l.short)
 	if l.sheet.isFlipped(l.line) {
 		down = down.times(-1)
 	}
-	if mirrored {
-		centre.x, down.x = float64(p.Width)-centre.x, -down.x
-	}
-	return linePlace{centre.times(p.Reduction()), down, l.short * p.Reduction()}
+	centre := l.c.through(toOriginal)
+	down = l.c.add(down).through(toOriginal).sub(centre)
+	return linePlace{centre, down.times(1 / down.length()), down.length()}
 }
 
 // IsLinked reports whether this side's printed text has the names or the number of the document's MRZ.
@@ -78,7 +77,7 @@ func (d *Document) IsLinkedTo(eyes, mouth [2]float64) bool {
 	beside := func(l linePlace) bool {
 		return l.down.dot(down) >= minLinkCosine*size && l.centre.sub(at).length() <= maxLinkDistance*size && l.height >= minLinkHeight*size
 	}
-	straight := false // One line suffices, because the angle of a short name is imprecise.
+	straight := len(d.outlines) > 0 // One line suffices, because the angle of a short name is imprecise.
 	for _, places := range d.links {
 		i := slices.IndexFunc(places, beside)
 		if i < 0 {
@@ -101,6 +100,8 @@ func (d *Document) QuarterTurns() int {
 		}
 	case len(d.links) > 0 && len(d.links[0]) > 0:
 		down = d.links[0][0].down
+	case d.Outline != nil:
+		down = vec{d.Outline[3][0] - d.Outline[0][0], d.Outline[3][1] - d.Outline[0][1]}
 	}
 	return (int(math.Round(math.Atan2(down.x, down.y)/(math.Pi/2))) + 4) % 4
 }

@@ -42,6 +42,8 @@ type candidate struct {
 	unverified *candidate
 	// mirrored is true if the MRZ was found in the picture's mirror image.
 	mirrored bool
+	// hasty is true for an untrusted reading of the fast model. It only shows where the MRZ is.
+	hasty bool
 }
 
 // combineCandidates merges two readings of the same lines from different crops, taking the character with the
@@ -74,7 +76,7 @@ func combineCandidates(a, b *candidate) *candidate {
 
 // hasMarksOfMRZ reports whether c has two of the three things that ordinary text has only by chance: adjacent
 // fillers that were seen and not merely supplied by the grammar, a country code, and two check digits that
-// pass without a repair.
+// pass without a repair. Check digits pass by chance one time in ten, so they count only beside a possible date.
 func (c *candidate) hasMarksOfMRZ() bool {
 	const seen = 0.3
 	filler, fillers := mrz.Index('<'), false
@@ -83,8 +85,9 @@ func (c *candidate) hasMarksOfMRZ() bool {
 			fillers = fillers || l.text[k-1:k+1] == "<<" && min(l.alternatives[k-1][filler], l.alternatives[k][filler]) >= seen
 		}
 	}
-	country, checks := c.Plausible > 0, c.IntactChecks() >= 2
-	return fillers && (country || checks) || country && checks
+	dates := c.PossibleDates()
+	country, checks := c.Plausible > 0, c.IntactChecks() >= 2 && dates > 0
+	return fillers && (country || checks) || country && checks && dates == 2
 }
 
 // readingDirection returns the unit vector along which the MRZ is read.
@@ -101,6 +104,7 @@ type mrzSearch struct {
 	p      *picture.Picture
 	model  *recogniser // the recogniser in use
 	best   *candidate
+	hasty  *candidate // the best reading that the fast model has discarded
 	seen   map[string]int
 	runs   int
 	cached map[lineKey]emission
@@ -257,6 +261,9 @@ func (s *mrzSearch) tryMRZModel(ctx context.Context, lines []box) (done bool, er
 		return false, err
 	}
 	if found = found.verifyGlyphs(s.p); !found.Trusted {
+		if found.hasty = true; found.isPlausible() && found.isBetterThan(s.hasty) {
+			s.hasty = found
+		}
 		return false, nil
 	}
 	s.best = found

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/agnivade/levenshtein"
 
@@ -71,7 +72,7 @@ func (c *printCheck) readOtherHolder(ctx context.Context, own []*layout.Layout) 
 			continue
 		}
 		// A copy keeps the side's type and text as they are.
-		read, err := c.r.readLayout(ctx, &side{Document: &Document{Quality: s.Quality, today: s.today}, detections: s.detections}, own)
+		read, err := c.r.readLayout(ctx, &side{Document: &Document{Quality: s.Quality, today: s.today}, detections: s.detections, rectified: s.rectified}, own)
 		if err != nil {
 			return err
 		}
@@ -95,8 +96,9 @@ func (d *Document) contradictWith(r Reading) {
 		return value != "" && d.isComparable(name) && !f.Agreement.Agrees() && !d.compareValues(name, f.Value, value, FromPrint).Agrees()
 	}
 	if !slices.ContainsFunc([]string{FieldSurname, FieldGiven}, func(name string) bool {
-		return differs(name) && !slices.Contains(r.Unsure, name) &&
-			levenshtein.ComputeDistance(mrz.Transliterate(r.Values[name]), d.Fields[name].Value) > misread
+		printed, value := mrz.Transliterate(r.Values[name]), d.Fields[name].Value
+		// A shadow or a reflection leaves a fragment of the name.
+		return differs(name) && !slices.Contains(r.Unsure, name) && levenshtein.ComputeDistance(printed, value) > misread && !strings.Contains(value, printed)
 	}) {
 		return
 	}

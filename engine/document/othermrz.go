@@ -2,8 +2,10 @@ package document
 
 import (
 	"context"
+	"slices"
 
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/picture"
 )
 
 // maxOtherMRZs limits the candidates that are read in addition to the main MRZ. A flatbed scanner has room
@@ -16,7 +18,7 @@ const maxOtherMRZs = 3
 const sameMRZThreshold = 0.85
 
 // location returns the rectangle around the MRZ.
-func (c *candidate) location(reduction float64) *MRZLocation {
+func (c *candidate) location() (out quad) {
 	u := c.readingDirection()
 	v := u.normal()
 	first := c.lines[0].c
@@ -28,55 +30,60 @@ func (c *candidate) location(reduction float64) *MRZLocation {
 			top, bottom = min(top, d.dot(v)), max(bottom, d.dot(v))
 		}
 	}
-	var out MRZLocation
 	for i, corner := range [4][2]float64{{left, top}, {right, top}, {right, bottom}, {left, bottom}} {
-		q := first.add(u.times(corner[0])).add(v.times(corner[1])).add(vec{0.5, 0.5}).times(reduction)
-		out[i] = [2]float64{q.x, q.y}
+		out[i] = first.add(u.times(corner[0])).add(v.times(corner[1])).add(vec{0.5, 0.5})
 	}
-	return &out
+	return out
 }
 
-// covers reports whether q is inside the MRZ, or too close to belong to another one.
-func (c *candidate) covers(q vec) bool {
-	u := c.readingDirection()
-	for _, l := range c.lines {
-		d := q.sub(l.c)
-		if along, across := d.dot(u), d.dot(u.normal()); max(along, -along) < l.long/2 && max(across, -across) < 1.5*l.short {
-			return true
-		}
-	}
-	return false
-}
-
-// countOtherMRZs counts the MRZs in the picture that differ from found. A picture of two documents shows two
-// people.
-func (r *Reader) countOtherMRZs(ctx context.Context, o *detections, found *candidate) (int, error) {
-	s := r.newSearch(o.p, cropVariants[:1])
-	others := []*candidate{found}
-	tried := 0
-	for quarters := range 2 {
-	stacks:
+// countOtherMRZs counts the MRZs in the picture that differ from found. A picture of two documents shows two people. It looks
+// along the picture's axes, and then in the outlines of documents that may be small or lie diagonally.
+func (r *Reader) countOtherMRZs(ctx context.Context, in *side, found *candidate) (n int, err error) {
+	known := []quad{in.mrzPlace}
+	search := func(o *detections, quarters int, toWhole picture.Transform) error {
+		s, tried := r.newSearch(o.p, cropVariants[:1]), 0
 		for _, lines := range findStacks(joinIntoLines(o.bands(quarters))) {
-			for _, l := range lines {
-				for _, o := range others {
-					if o.covers(l.c) {
-						continue stacks
-					}
-				}
+			if slices.ContainsFunc(lines, func(l box) bool {
+				return slices.ContainsFunc(known, func(q quad) bool { return q.isNear(l.c.through(toWhole)) })
+			}) {
+				continue
+			}
+			if may, err := s.mayBeMRZ(ctx, lines); err != nil {
+				return err
+			} else if !may {
+				continue
 			}
 			if tried++; tried > maxOtherMRZs {
-				return len(others) - 1, nil
+				break
 			}
 			c, err := s.readOnce(ctx, lines)
 			if err != nil {
-				return 0, err
+				return err
 			}
 			if c != nil && c.isPlausible() && !c.isSameDocument(found) {
-				others = append(others, c)
+				n, known = n+1, append(known, c.location().through(toWhole))
 			}
 		}
+		return nil
 	}
-	return len(others) - 1, nil
+	for quarters := range 2 {
+		if err := search(in.whole, quarters, picture.Identity()); err != nil {
+			return 0, err
+		}
+	}
+	for _, q := range in.whole.alone(minAlone, in.mrzPlace) {
+		page, toWhole := in.view(q, pageWidth(q))
+		if err := search(page, 0, toWhole); err != nil {
+			return 0, err
+		}
+	}
+	return n, nil
+}
+
+// isNear reports whether p is inside the rectangle of an MRZ, or too close to belong to another one.
+func (q quad) isNear(p vec) bool {
+	down := q.side(1).times(0.5)
+	return quad{q[0].sub(down), q[1].sub(down), q[2].add(down), q[3].add(down)}.contains(p)
 }
 
 // readOnce reads a stack with a single crop, which suffices to count an MRZ. Like tryStack, it tries the other orientation

@@ -11,14 +11,6 @@ import (
 	"gatehouse/engine/picture"
 )
 
-// side is one picture of a document.
-type side struct {
-	*Document
-	detections *detections
-	sheets     []*sheet
-	rectified  bool // the picture of detections is the upright card alone, with a narrow margin
-}
-
 // printCheck reads as much of a document's printed text as is needed to confirm or contradict its MRZ.
 //
 // Reading a whole page takes one to two seconds, so it first skims all lines and reads those that resemble
@@ -35,7 +27,7 @@ type printCheck struct {
 // checkPrint compares the printed text on all sides with the MRZ of the main side. With TextAlways, it
 // reads all lines.
 func (r *Reader) checkPrint(ctx context.Context, sides []*side, main *side, o Options) error {
-	c := &printCheck{r: r, d: main.Document, main: main, sides: sides, viz: visualZoneOf(main.Document, main.detections.p)}
+	c := &printCheck{r: r, d: main.Document, main: main, sides: sides, viz: main.visualZone()}
 	if err := c.resolveFields(ctx, o.Text == TextAlways); err != nil {
 		return err
 	}
@@ -45,15 +37,13 @@ func (r *Reader) checkPrint(ctx context.Context, sides []*side, main *side, o Op
 	for _, s := range sides {
 		var lines []printedLine
 		for _, sh := range s.sheets {
-			s.Text = append(s.Text, sh.texts()...)
+			s.Text = append(s.Text, s.toOriginalTexts(sh, sh.texts())...)
 			lines = append(lines, sh.printedLines()...)
 		}
 		s.link(c.d, lines)
 	}
 	c.d.comparePrinted(c.printedLines(), c.isPoorQuality())
-	if c.d.Print.Legible && !c.d.Print.Sufficient && c.d.Print.Confirmed > 0 {
-		c.d.Print.Legible = !c.viz.hasGlare(main.detections.p)
-	}
+	c.checkObstruction()
 	if err := c.readOtherHolder(ctx, o.Layouts); err != nil {
 		return err
 	}
@@ -72,12 +62,12 @@ func (c *printCheck) resolveFields(ctx context.Context, everything bool) error {
 	}
 	for _, s := range c.sides {
 		if s != c.main {
-			if err := c.addPicture(ctx, s, nil); err != nil {
+			if err := c.addOtherSide(ctx, s); err != nil {
 				return err
 			}
 		}
 	}
-	steps := []func(context.Context) error{c.readAll, c.addOutsideVIZ, c.readAll}
+	steps := []func(context.Context) error{c.readAll, c.addSurroundings, c.readAll}
 	if c.d.MRZ.Format == mrz.TD1 && len(c.sides) == 1 { // The front may lie beside the back.
 		steps = steps[1:]
 	}
@@ -92,17 +82,31 @@ func (c *printCheck) resolveFields(ctx context.Context, everything bool) error {
 	return nil
 }
 
-// addOutsideVIZ adds the lines outside the visual zone in the MRZ's picture.
-func (c *printCheck) addOutsideVIZ(ctx context.Context) error {
-	return c.addPicture(ctx, c.main, c.viz.contains)
+// addSurroundings adds the lines that the first sheets have left out. The front of a card may lie beside its back, and an outline
+// may be wrong. But what surrounds a page that has confirmed some of its MRZ is a newspaper or a form, and says nothing about it.
+func (c *printCheck) addSurroundings(ctx context.Context) error {
+	for _, s := range c.sides {
+		var known func(box) bool
+		switch outlined := len(s.candidates) > 0; {
+		case outlined && (s != c.main || c.d.MRZ.Format != mrz.TD1) && c.d.findLink(s.sheets[0].printedLines()) != nil:
+			continue
+		case outlined:
+			known = func(b box) bool { return s.candidates[0].contains(b.c) }
+		case s == c.main:
+			known = c.viz.contains
+		default:
+			continue
+		}
+		if err := c.addPicture(ctx, s, known); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // addPicture adds the lines of a whole picture, except those that are known.
 func (c *printCheck) addPicture(ctx context.Context, s *side, known func(box) bool) error {
-	if c.d.Mirrored && !s.Mirrored { // A camera mirrors all its pictures.
-		s.detections = &detections{p: s.detections.p.Mirror()}
-	}
-	sh, err := c.r.detectTextLines(ctx, s.detections, known)
+	sh, err := c.r.detectTextLines(ctx, s.whole, known)
 	if err != nil {
 		return err
 	}
@@ -237,6 +241,22 @@ func (c *printCheck) printedLines() (all []printedLine) {
 		}
 	}
 	return all
+}
+
+// checkObstruction asks for another picture if a field is missing where glare, a finger or the picture's edge may hide it. Such a
+// field is not excused as one that the document does not print.
+func (c *printCheck) checkObstruction() {
+	p := c.d.Print
+	if p.Confirmed+len(c.d.Conflicts) == p.Compared || p.Confirmed == 0 {
+		return
+	}
+	for _, s := range c.sides {
+		s.Obstructed = slices.ContainsFunc(s.sheets, func(sh *sheet) bool { return sh.obstructed }) || s.isCut() ||
+			s == c.main && c.viz.isObstructed(s.detections.p) || s != c.main && s.isCardObstructed()
+		if s.Obstructed {
+			p.Sufficient, p.Legible = false, false
+		}
+	}
 }
 
 // printResolution is the minimum resolution for reliable printed text, in pixels per MRZ character (120 dpi).

@@ -69,7 +69,7 @@ func isGarbledDate(text string, want date) bool {
 	}
 	allowed := 1
 	digits := digitsOf(text)
-	if _, err := time.Parse("02012006", digits); err == nil || digits == text {
+	if day, err := time.Parse("02012006", digits); err == nil && day.Year() >= 1800 && day.Year() < 2200 || digits == text && len(digits) != 7 {
 		allowed = 0 // It is a date, or may be any number.
 	}
 	if digits != text && digits == want.time().Format("020106") {

@@ -29,7 +29,8 @@ const (
 // blurred.
 func (q Quality) IsBlurred() bool { return !q[Sharpness].Passed && q[Brightness].Passed }
 
-func measureQuality(p *picture.Picture, found *candidate) Quality {
+// measureQuality measures a picture. pitch is the distance between the characters of its MRZ in original pixels, or 0.
+func measureQuality(p *picture.Picture, pitch float64) Quality {
 	k := min(1, float64(qualitySide)/float64(max(p.Width, p.Height)))
 	w, h := max(1, int(float64(p.Width)*k)), max(1, int(float64(p.Height)*k))
 	luma := p.Luma(w, h)
@@ -42,9 +43,21 @@ func measureQuality(p *picture.Picture, found *candidate) Quality {
 	q[Brightness] = Measurement{mean, "grey", mean >= minBrightness && mean <= maxBrightness}
 	sharp := picture.Sharpness(luma, w, h)
 	q[Sharpness] = Measurement{sharp, "variance", sharp >= minSharpness}
-	if found != nil {
-		pitch := found.lines[0].long * p.Reduction() / float64(found.Format.Length())
+	if pitch > 0 {
 		q[Resolution] = Measurement{pitch, "px/char", pitch >= minResolution}
 	}
 	return q
+}
+
+// measureOutlined measures the document alone if the picture as a whole fails, as it does for a small document on a plain or dark table.
+func (s *side) measureOutlined() {
+	if len(s.candidates) == 0 || s.Quality[Sharpness].Passed && s.Quality[Brightness].Passed {
+		return
+	}
+	page, _ := s.view(s.candidates[0].quad, qualitySide)
+	for name, m := range measureQuality(page.p, 0) {
+		if m.Passed {
+			s.Quality[name] = m
+		}
+	}
 }

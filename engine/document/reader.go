@@ -133,11 +133,18 @@ type Document struct {
 	OtherZones int `json:"other_zones,omitempty"`
 	// Print summarises the comparison of the printed text with the MRZ. It is nil if there was none.
 	Print *PrintCheckResult `json:"print,omitempty"`
+	// Obstructed is true if glare, a cover or the picture's edge may hide a field that the print has not confirmed.
+	Obstructed bool `json:"-"`
 	// Sides is the number of pictures that the document was read from.
 	Sides int `json:"-"`
 
 	// links holds, for each field that ties this side to the MRZ, the printed lines that show it.
 	links [][]linePlace
+	// outlines are the possible outlines of the side with the portrait, best first, and others those of other documents.
+	outlines, others []Outline
+	frames           []Outline // whatever else may be the edge of a document or a photograph
+	lines            []box     // all lines of print that were detected, in original pixels
+	cutOff           bool
 	// corrected names the printed fields whose reading a chip has corrected.
 	corrected []string
 
@@ -173,22 +180,24 @@ func (r *Reader) Read(ctx context.Context, p *picture.Picture, o Options) (*Docu
 // readMRZ finds and reads the MRZ of one picture.
 func (r *Reader) readMRZ(ctx context.Context, p *picture.Picture, today time.Time) (*side, error) {
 	d := &Document{Type: Unknown, Text: []Text{}, Fields: map[string]Field{}, Conflicts: []Conflict{}, today: today}
-	s := &side{Document: d, detections: &detections{p: p}}
+	s := newSide(d, p)
 	if isTooSmall(p) {
-		d.Quality = measureQuality(p, nil)
+		d.Quality = measureQuality(p, 0)
 		return s, ctx.Err()
 	}
-	found, err := r.findMRZ(ctx, s.detections)
+	found, err := r.locateMRZ(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	if found != nil && found.isPlausible() {
-		if d.Mirrored = found.mirrored; d.Mirrored {
-			p = p.Mirror()
-			s.detections = &detections{p: p}
+	pitch := 0.0
+	if found != nil {
+		place := s.mrzPlace.through(picture.Affine(p.Reduction(), 0, 0, 0, p.Reduction(), 0))
+		d.MRZ, d.Place = &found.Reading, &MRZLocation{}
+		for i, corner := range place {
+			d.Place[i] = [2]float64{corner.x, corner.y}
 		}
-		d.MRZ, d.Place = &found.Reading, found.location(p.Reduction())
-		if d.OtherZones, err = r.countOtherMRZs(ctx, s.detections, found); err != nil {
+		pitch = place.right().length() / float64(found.Format.Length())
+		if d.OtherZones, err = r.countOtherMRZs(ctx, s, found); err != nil {
 			return nil, err
 		}
 		if d.MRZ.Fields, err = mrz.Parse(found.Format, found.Lines, today); err != nil {
@@ -199,7 +208,8 @@ func (r *Reader) readMRZ(ctx context.Context, p *picture.Picture, today time.Tim
 		d.fillFields()
 		d.Trusted = d.isTrusted()
 	}
-	d.Quality = measureQuality(p, found)
+	d.Quality = measureQuality(p, pitch)
+	s.measureOutlined()
 	return s, nil
 }
 

@@ -84,11 +84,12 @@ func newAlphabet(metadata string) (*alphabet, error) {
 // characters of an MRZ.
 type emission [][1 + mrz.Symbols]float32
 
-// crop describes how a box is cropped: rotated by 180°, grown by a fraction of its height, and stretched in
-// width.
+// crop describes how a box is cropped: rotated by 180°, grown in height and widened by fractions of its height, and
+// stretched in width.
 type crop struct {
 	flipped bool
 	grow    float64
+	widen   float64
 	stretch float64
 }
 
@@ -99,7 +100,7 @@ func (e *recogniser) cropTransform(b box, c crop) (picture.Target, picture.Trans
 		u = u.times(-1)
 	}
 	v := u.normal()
-	long, short := max(b.long, 1), max(b.short*(1+c.grow), 1)
+	long, short := max(b.long+b.short*c.widen, 1), max(b.short*(1+c.grow), 1)
 	t := e.Target
 	t.Height = cmp.Or(t.Height, lineHeight)
 	t.Width = max(minWidth, min(maxWidth, widthStep*int(math.Ceil(float64(t.Height)*long/short*c.stretch/widthStep))))

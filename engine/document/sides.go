@@ -32,6 +32,13 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 	if err != nil {
 		return nil, 0, err
 	}
+	for _, s := range sides {
+		both, err := r.locateFront(ctx, s, sides[best])
+		if err != nil {
+			return nil, 0, err
+		}
+		s.recordOutlines(both)
+	}
 	read[best].keepUnmergedPrint()
 	maskAadhaar(read)
 	return read, best, nil
@@ -41,7 +48,7 @@ func (r *Reader) ReadSides(ctx context.Context, pictures []*picture.Picture, o O
 // printed fields, which then holds the fields of all sides.
 func (r *Reader) readWithoutMRZ(ctx context.Context, sides []*side, o Options) (best int, err error) {
 	for i, s := range sides {
-		if err := r.readCard(ctx, s, o.Layouts); err != nil {
+		if err := r.readCardInOutline(ctx, s, o.Layouts); err != nil {
 			return 0, err
 		}
 		if err := r.readLicenceLine(ctx, s); err != nil {

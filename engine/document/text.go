@@ -23,7 +23,7 @@ const (
 )
 
 // rereadCrops are the crops with which a line is read again before it may contradict the MRZ.
-var rereadCrops = []crop{{stretch: 1}, {stretch: 1.2, grow: -0.15}}
+var rereadCrops = []crop{{stretch: 1, widen: 0.6}, {stretch: 1.2, grow: -0.15}}
 
 // sheet holds the lines of text in one part of a picture, and remembers what has been read.
 type sheet struct {
@@ -31,6 +31,8 @@ type sheet struct {
 	p     *picture.Picture
 	right vec // reading direction
 	lines []*line
+	// obstructed is true if a part of a field's line is hidden.
+	obstructed bool
 }
 
 // line is one detected line of a sheet.
@@ -164,7 +166,7 @@ func (r *Reader) findReadingDirection(ctx context.Context, p *picture.Picture, b
 	// Short lines read alike both ways, and long ones are slow.
 	words := slices.DeleteFunc(boxes, func(b box) bool { return !parallel(b.u, right) || b.ratio() < 3 || b.ratio() > 16 })
 	better := 0.0
-	for _, b := range words[:min(len(words), maxDirections)] {
+	for i, b := range words[:min(len(words), maxDirections)] {
 		for _, sign := range []float64{1, -1} {
 			got, err := r.text.read(ctx, p, b, crop{flipped: sign*b.u.dot(right) < 0, stretch: narrowStretch})
 			if err != nil {
@@ -172,7 +174,7 @@ func (r *Reader) findReadingDirection(ctx context.Context, p *picture.Picture, b
 			}
 			better += sign * math.Pow(got.score, 4)
 		}
-		if math.Abs(better) > sureDirection {
+		if i > 0 && math.Abs(better) > sureDirection { // One line may be a signature or an ornament.
 			break
 		}
 	}

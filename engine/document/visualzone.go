@@ -27,12 +27,16 @@ type visualZone struct {
 	width, height float64 // in millimetres, with margins
 }
 
-// visualZoneOf locates the visual zone of a document with an MRZ in its picture.
-func visualZoneOf(d *Document, p *picture.Picture) visualZone {
-	corner := func(i int) vec { return vec{d.Place[i][0], d.Place[i][1]}.times(1 / p.Reduction()) }
-	length := pitch * float64(d.MRZ.Format.Length())
-	z := visualZone{mm: corner(1).sub(corner(0)).times(1 / length), width: length + 2*pageMargin}
-	switch d.MRZ.Format { // The page's height less that of the MRZ (Doc 9303-4 to -7).
+// visualZone locates the visual zone of a side with an MRZ, in the picture that is being read.
+func (s *side) visualZone() visualZone {
+	place := s.mrzPlace
+	if s.rectified {
+		toPage, _ := s.toWhole.Invert()
+		place = place.through(toPage)
+	}
+	length := pitch * float64(s.MRZ.Format.Length())
+	z := visualZone{mm: place.side(0).times(1 / length), width: length + 2*pageMargin}
+	switch s.MRZ.Format { // The page's height less that of the MRZ (Doc 9303-4 to -7).
 	case mrz.TD1:
 		z.height = 38
 	case mrz.TD2, mrz.MRVB, mrz.FRID:
@@ -41,7 +45,7 @@ func visualZoneOf(d *Document, p *picture.Picture) visualZone {
 		z.height = 69
 	}
 	z.height += pageMargin
-	z.origin = corner(0).sub(z.mm.times(pageMargin)).sub(z.mm.normal().times(z.height))
+	z.origin = place[0].sub(z.mm.times(pageMargin)).sub(z.mm.normal().times(z.height))
 	return z
 }
 
@@ -74,28 +78,4 @@ func (z visualZone) extract(p *picture.Picture, scale float64) *picture.Picture 
 	du := z.mm.times(1 / scale)
 	dv := du.normal()
 	return p.Extract(int(z.width*scale), int(z.height*scale), picture.Affine(du.x, dv.x, z.origin.x, du.y, dv.y, z.origin.y), picture.Replicate)
-}
-
-// hasGlare reports whether a reflection whitens part of the printed data. A page that is white all over is
-// paper, not a reflection.
-func (z visualZone) hasGlare(p *picture.Picture) bool {
-	const (
-		white       = 252
-		least, most = 0.015, 0.4 // fractions of the area
-	)
-	blown, all := 0, 0
-	// The portrait is on the left, and its background may well be white.
-	for y := 2.0 * pageMargin; y < z.height-pageMargin/2; y++ {
-		for x := 0.4 * z.width; x < z.width-pageMargin; x++ {
-			q := z.pixelAt(x, y)
-			if q.x < 0 || q.y < 0 || int(q.x) >= p.Width || int(q.y) >= p.Height {
-				continue
-			}
-			all++
-			if slices.Min(p.Pix[3*(int(q.y)*p.Width+int(q.x)):][:3]) >= white {
-				blown++
-			}
-		}
-	}
-	return float64(blown) > least*float64(all) && float64(blown) < most*float64(all)
 }

@@ -52,6 +52,24 @@ func (f *Face) EyeDistance() float64 {
 	return math.Hypot(f.Landmarks[1][0]-f.Landmarks[0][0], f.Landmarks[1][1]-f.Landmarks[0][1])
 }
 
+// Through returns a face that was found in an extract, with its box and landmarks in the picture that t maps the extract to. Align
+// must have been called, and FindGhosts still wants the extract.
+func (f Face) Through(t picture.Transform) Face {
+	for i, p := range f.Landmarks {
+		f.Landmarks[i][0], f.Landmarks[i][1] = t.Apply(p[0], p[1])
+	}
+	b := f.Box
+	x, y := t.Apply(b.X+b.W/2, b.Y+b.H/2)
+	rightX, rightY := t.Apply(b.X+b.W, b.Y+b.H/2)
+	lowerX, lowerY := t.Apply(b.X+b.W/2, b.Y+b.H)
+	w, h := math.Hypot(rightX-x, rightY-y), math.Hypot(lowerX-x, lowerY-y)
+	if math.Abs(rightY-y) > math.Abs(rightX-x) {
+		w, h = h, w
+	}
+	f.Box = Box{x - w, y - h, 2 * w, 2 * h}
+	return f
+}
+
 // Detector parameters. With these values it misses no face in 2,622 LFW frames.
 const (
 	minScore    = 0.7

@@ -58,6 +58,12 @@ func (a *Analyser) FindGhosts(ctx context.Context, p *picture.Picture, portrait 
 
 func (s scoredBox) centre() Point { return Point{(s.x1 + s.x2) / 2, (s.y1 + s.y2) / 2} }
 
+// Centre returns the middle of the box.
+func (b Box) Centre() Point { return Point{b.X + b.W/2, b.Y + b.H/2} }
+
+// Long returns the box's long side, which is the height of a face however it is turned.
+func (b Box) Long() float64 { return max(b.W, b.H) }
+
 // Contains reports whether a point is inside the box.
 func (b Box) Contains(p Point) bool {
 	return b.X < p[0] && p[0] < b.X+b.W && b.Y < p[1] && p[1] < b.Y+b.H

@@ -33,7 +33,8 @@ func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 	}
-	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || len(r.Holder.Names) != 1 {
+	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || len(r.Holder.Names) == 0 ||
+		r.Holder.Names[0] != r.Document.Fields["given_names"].Value+" "+r.Document.Fields["surname"].Value {
 		t.Errorf("waived: %v; screened: %q", r.Assurance.Waived, r.Holder.Names)
 	}
 }

@@ -1,6 +1,7 @@
 package measurement
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -11,13 +12,6 @@ import (
 	"gatehouse/engine/picture"
 	"gatehouse/engine/recapture"
 )
-
-// side is one picture of the document.
-type side struct {
-	picture  *picture.Picture
-	document *document.Document
-	faces    []*alignedFace // largest first
-}
 
 func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
 	pages, err := w.decodePages(ctx, in)
@@ -43,6 +37,9 @@ func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
 	w.document = mrzSide.document
 	portrait, err := w.checkSingleDocument(ctx, sides, mrzSide)
 	w.page = slices.Index(sides, portrait) + 1
+	for _, s := range sides {
+		w.hidden, w.cutOff = cmp.Or(w.hidden, s.hidden), w.cutOff || s.document.IsCutOff()
+	}
 	w.sides = w.locateParts(in, sides, mrzSide, portrait)
 	if err != nil {
 		return err
@@ -80,6 +77,9 @@ func (w *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait
 				parts[ruleset.PortraitSide] = at
 			}
 		}
+		if s.hidden != "" || s == mrzSide && s.document.MRZ != nil && len(s.document.MRZ.Hidden) > 0 {
+			parts[ruleset.HiddenSide] = append(parts[ruleset.HiddenSide], at...)
+		}
 		if s == portrait {
 			parts[ruleset.PortraitSide] = at
 		}
@@ -101,25 +101,6 @@ func (w *verification) decodePages(ctx context.Context, in Evidence) ([]*picture
 	}
 	back, err := w.decode(ctx, DocumentBack, 0, in.DocumentBack)
 	return []*picture.Picture{front, back}, err
-}
-
-func (w *verification) analyseSide(ctx context.Context, p *picture.Picture, d *document.Document) (*side, error) {
-	s := &side{picture: p, document: d}
-	defer w.clock.startStage("portrait")()
-	found, err := w.v.engine.Faces.DetectRotated(ctx, p, d.QuarterTurns())
-	if err != nil {
-		return nil, err
-	}
-	for _, f := range found {
-		who, err := w.embed(ctx, p, f)
-		if err != nil {
-			return nil, err
-		}
-		if who != nil {
-			s.faces = append(s.faces, who)
-		}
-	}
-	return s, nil
 }
 
 func (w *verification) readPages(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {

@@ -58,7 +58,9 @@ func (w *verification) isBlurred() bool {
 func (w *verification) addMRZSignals(l *signalList, reading *mrz.Reading, took float64) {
 	hidden := len(reading.Hidden)
 	reflected := slices.ContainsFunc(reading.Hidden, func(h mrz.HiddenChar) bool { return h.By == mrz.Reflection })
-	l.addMeasured(ruleset.Visible, float64(hidden), 0, hidden == 0, took)
+	if s := l.addMeasured(ruleset.Visible, float64(hidden), 0, hidden == 0 && w.hidden == "", took); w.hidden != "" {
+		s.Note = "glare, a cover or the picture's edge hides " + w.hidden
+	}
 	l.addFact(ruleset.Unreflected, !reflected, took)
 	if hidden > 0 {
 		l.addMissing(ruleset.MRZValid, "characters are hidden")

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"gatehouse/engine/document"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 )
@@ -14,7 +15,9 @@ type alignedFace struct {
 	aligned  *picture.Picture
 	defect   face.Defect // quality defect that prevents assessment
 	template face.Template
-	ghost    bool // it is a document's ghost portrait
+	ghost    bool          // it is a document's ghost portrait
+	foreign  bool          // it lies on another document or a photograph
+	page     document.Page // where a document's face was found; set only while the document is measured
 }
 
 // align aligns a face. It returns nil if the face cannot be aligned.

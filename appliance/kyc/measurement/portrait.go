@@ -1,11 +1,14 @@
 package measurement
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine/document"
 	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
 )
 
 // relativeHeight returns a face's height as a fraction of the picture's long side, so that faces in different
@@ -30,6 +33,10 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 	if w.portrait == nil {
 		return nil, nil
 	}
+	defer func() { w.portrait.page = document.Page{} }() // It would keep the picture in memory.
+	if at.isCut(w.portrait) {
+		at.hidden = "the portrait"
+	}
 	if err := w.matchGhosts(ctx, sides, at, home); err != nil {
 		return at, err
 	}
@@ -40,6 +47,12 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 		if s.document.OtherZones > 0 || s != mrzSide && areDifferentDocuments(s.document, mrzSide.document) {
 			w.several = "two machine-readable zones"
 		}
+	}
+	if at.isBeside(w.portrait) {
+		if at.document.IsCutOff() {
+			at.hidden = "the portrait"
+		}
+		w.several = cmp.Or(w.several, "the face lies beside the document")
 	}
 	switch {
 	case w.several != "" || mrzSide.document.MRZ == nil:
@@ -56,33 +69,35 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 }
 
 // choosePortrait picks the largest face beside the MRZ. If there is none, or the portrait may be on another
-// side as on cards, it picks the largest of all. It returns whether the portrait is on the MRZ's page, and
-// its side.
+// side as on cards, it picks the largest of all. A face outside the document's outline is the last choice. It returns whether the
+// portrait is on the MRZ's page, and its side.
 func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, at *side) {
 	on := locatePage(mrzSide.document)
-	largest := 0.0
-	for _, all := range []bool{false, true} {
-		if all && w.portrait != nil && !hasMRZOnBack(mrzSide.document) {
-			break
-		}
-		for _, s := range sides {
-			for _, f := range s.faces {
-				beside := s == mrzSide && on.contains(f.face.Box)
-				if (beside || all) && s.relativeHeight(f) > largest {
-					w.portrait, home, at, largest = f, beside, s, s.relativeHeight(f)
-				}
+	best := 0.0
+	for _, s := range sides {
+		for _, f := range s.faces {
+			byMRZ, rank := s == mrzSide && on.contains(f.face.Box), s.relativeHeight(f) // The height is below 2.
+			if byMRZ && !hasMRZOnBack(mrzSide.document) {
+				rank += 2
+			}
+			if !s.isBeside(f) {
+				rank += 4
+			}
+			if rank > best {
+				w.portrait, home, at, best = f, byMRZ, s, rank
 			}
 		}
 	}
 	return home, at
 }
 
-// checkSinglePerson checks that all portraits show one person. Ghost portraits have their own signal.
+// checkSinglePerson checks that all portraits show one person. Ghost portraits have their own signal. A face on another document
+// counts however small it is.
 func (w *verification) checkSinglePerson(sides []*side, largest float64) error {
 	for _, s := range sides {
 		for _, f := range s.faces {
-			if f == w.portrait || f.ghost || f.face.Score < minFaceScore || f.defect != "" || w.portrait.defect != "" ||
-				s.relativeHeight(f) < secondPortrait*largest {
+			if f == w.portrait || f.ghost || f.face.Score < minFaceScore || w.portrait.defect != "" ||
+				!f.foreign && (f.defect != "" || s.relativeHeight(f) < secondPortrait*largest || s.document.IsBackground(f.face.Box.Centre(), f.face.Box.Long())) {
 				continue
 			}
 			c, err := w.v.engine.Faces.Compare(w.portrait.template, f.template)
@@ -108,18 +123,20 @@ func (w *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 	for _, s := range sides {
 		var portrait *face.Face
 		var on *pageRegion // a face beside the page is a bystander's, or another document's
+		page := document.Page{Picture: s.picture, ToOriginal: picture.Identity()}
 		if s == at {
-			portrait = &w.portrait.face
+			portrait, page = &w.portrait.face, w.portrait.page
 			if home && !hasMRZOnBack(s.document) {
 				on = locatePage(s.document)
 			}
 		}
-		ghosts, err := faces.FindGhosts(ctx, s.picture, portrait)
+		ghosts, err := faces.FindGhosts(ctx, page.Picture, portrait)
 		if err != nil {
 			return err
 		}
 		for _, g := range ghosts {
-			if !on.contains(g.Box) {
+			g = g.Through(page.ToOriginal)
+			if holds, known := s.document.Holds(g.Box.Centre()); !on.contains(g.Box) || known && !holds && s.document.Outline != nil {
 				continue
 			}
 			m, err := faces.MatchGhost(ctx, w.portrait.aligned, w.portrait.template, &g)
@@ -129,8 +146,16 @@ func (w *verification) matchGhosts(ctx context.Context, sides []*side, at *side,
 			if m == nil {
 				continue
 			}
+			// On real copies, the holder's overprinted ghosts scored from 0.23, and other people's up to 0.37.
+			if !m.IsSamePerson() && s.document.IsOverprinted(g.Box.Centre(), g.Box.Long()) {
+				s.markGhost(g.Box)
+				continue
+			}
 			if w.ghost == nil || m.Score()-m.Threshold < w.ghost.Score()-w.ghost.Threshold {
 				w.ghost = m
+			}
+			if !m.IsSamePerson() && document.IsObstructed(s.picture, g.Box.Centre(), g.Box.Long()) {
+				s.hidden = "the ghost portrait"
 			}
 			if on != nil || m.IsSamePerson() { // otherwise it may be the portrait of a second document
 				s.markGhost(g.Box)

@@ -268,6 +268,9 @@ type verification struct {
 	// Why the pictures show several documents, or are not proven to show one.
 	several, unproven string
 	sides             map[ruleset.Part][]Input
+	// hidden names a needed part besides the MRZ that cannot be seen, and cutOff says that a picture lacks any part of the document.
+	hidden string
+	cutOff bool
 
 	faces             int
 	selfie            *alignedFace

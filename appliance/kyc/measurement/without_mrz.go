@@ -58,6 +58,7 @@ func (w *verification) addSignalsWithoutMRZ(l *signalList) {
 	// Each of these signals says that another picture would not help, so none is added while one might.
 	switch {
 	case d.ShouldHaveMRZ() || w.isCardSideMissing() || w.isBlurred():
+	case w.hidden != "" || w.cutOff && (w.portrait == nil || id == nil || id.Birth.ISO == "" || id.Number == ""):
 	case id != nil && (id.Birth.ISO != "" || id.Number != ""):
 		s := l.addFact(ruleset.MachineReadable, false, 0)
 		if slices.Contains(d.Signed, document.FromBarcode) {

@@ -14,7 +14,7 @@ func Meanings() map[string]string {
 		MRZ:              "A machine-readable zone (MRZ) was found",
 		DocumentSharp:    "The page and its portrait are sharp",
 		Single:           "The portrait, the MRZ and the printed data belong to one document",
-		Visible:          "No character of the MRZ is hidden",
+		Visible:          "No glare, finger or edge of the picture hides a character of the MRZ, a printed field or a portrait",
 		Unreflected:      "No reflection hides the MRZ",
 		MRZValid:         "The check digits of the MRZ are right",
 		MRZTrusted:       "The MRZ was read with enough certainty",

@@ -28,7 +28,7 @@ const (
 	Match        = "face.match"
 
 	DocumentSharp    = "document.sharp"       // page and portrait
-	Visible          = "document.visible"     // no MRZ character is hidden
+	Visible          = "document.visible"     // no MRZ character or other needed part is hidden
 	Unreflected      = "document.unreflected" // no reflection hides the MRZ
 	Single           = "document.single"      // portrait, MRZ and printed data belong to one document
 	Print            = "document.print"       // the printed data agrees with the MRZ
@@ -136,6 +136,7 @@ const (
 	MRZSide      Part = "zone"     // the side with the machine-readable zone
 	PortraitSide Part = "portrait"
 	BlurredSide  Part = "blurred"
+	HiddenSide   Part = "hidden"  // a side of which a needed part cannot be seen
 	MissingSide  Part = "missing" // the side of a card that was not sent
 )
 
@@ -146,7 +147,7 @@ func Signals() []Signal {
 		{Name: MRZ, Label: "Machine-readable zone found", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: DocumentSharp, Label: "Document sharp", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: BlurredSide},
 		{Name: Single, Label: "Pictures show the same document", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
-		{Name: Visible, Label: "MRZ not covered", Unit: "characters hidden", AuditAction: audit.DocumentProcess, Picture: MRZSide},
+		{Name: Visible, Label: "Document not covered", Unit: "characters hidden", AuditAction: audit.DocumentProcess, Picture: HiddenSide},
 		{Name: Unreflected, Label: "No reflection on the MRZ", Unit: Fact, Picture: MRZSide},
 		{Name: MRZValid, Label: "Check digits", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: MRZSide},
 		{Name: MRZTrusted, Label: "MRZ read with certainty", Unit: "probability", AuditAction: audit.DocumentProcess, Picture: MRZSide},

@@ -8,7 +8,6 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/analysis"
 	"gatehouse/appliance/kyc/records"
-	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -87,10 +86,6 @@ type storedPlaces struct {
 		Page int `json:"portrait_page"`
 	}
 	Outlines records.Outlines
-	Document struct {
-		Type string
-		MRZ  struct{ Format mrz.Format }
-	}
 }
 
 // loadPlaces returns a session with the places in its result, which are empty if there is no result.

@@ -162,7 +162,8 @@ func parse(data []byte) (*Layout, error) {
 var (
 	namePattern  = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 	labelPattern = regexp.MustCompile(`^([1-9][0-9]?[a-e]?|1,2)$`)
-	wordsPattern = regexp.MustCompile(`^(month_(0[1-9]|1[0-2])|lifelong|male|female|honorifics|headings|nationalities|identity_card|residence_permit|[A-Z]{3})$`)
+	wordsPattern = regexp.MustCompile(
+		`^(month_(0[1-9]|1[0-2])|lifelong|male|female|honorifics|headings|nationalities|identity_card|residence_permit|[A-Z]{3})$`)
 )
 
 func (f *file) check() error {

@@ -1,6 +1,9 @@
 package mrz
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Reading is an MRZ as read by OCR, with its validation results.
 type Reading struct {
@@ -150,4 +153,16 @@ func (r *Reading) IntactChecks() int {
 // ValidFraction returns the fraction (0..1) of check digits that pass.
 func (r *Reading) ValidFraction() float64 {
 	return float64(countPassed(r.Checks)) / float64(len(r.Checks))
+}
+
+// PossibleDates counts the dates of birth and of expiry that have a month and a day. One that the format or the issuer leaves
+// out counts too.
+func (r *Reading) PossibleDates() (n int) {
+	l := layouts[r.Format]
+	for _, s := range []span{l.birth, l.expiry} {
+		if raw := s.slice(r.Lines); !hasUnread(raw) && (looksLikeDate(raw) || slices.Contains(noExpiryDates, raw)) {
+			n++
+		}
+	}
+	return n
 }

@@ -33,7 +33,7 @@ compression.
 The file extension of --out selects the format: .png, .jpg or .jpeg.
 
 --type draws the front of a document without an MRZ instead: eu-licence, us-licence,
-plain-licence, bilingual-card, spanish-card, polish-card or table-card.
+plain-licence, bilingual-card, spanish-card, polish-card, cyrillic-card or table-card.
 
 --chip also writes the files of a matching chip, signed under the test CSCA, which counts
 only where specimens are accepted. --chip-nonce writes the chip's response to a challenge

@@ -1,0 +1,119 @@
+package measurement
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"gatehouse/engine/document"
+	"gatehouse/engine/picture"
+)
+
+// side is one picture of the document.
+type side struct {
+	picture  *picture.Picture
+	document *document.Document
+	faces    []*alignedFace // largest first
+	hidden   string         // the needed part that cannot be seen, if any
+}
+
+// maxSkew is the angle in degrees up to which the face detector finds a document's portraits in the picture as it is.
+const maxSkew = 12
+
+// analyseSide finds the faces in a picture. The detector misses the portrait of a small or skewed document, so such a document is
+// searched rectified, and so is whatever else has a document's outline.
+func (w *verification) analyseSide(ctx context.Context, p *picture.Picture, d *document.Document) (*side, error) {
+	s := &side{picture: p, document: d}
+	if d.Obstructed {
+		s.hidden = "a printed field"
+	}
+	defer w.clock.startStage("portrait")()
+	own := d.PortraitOutline()
+	skewed := own != nil && own.Skew() > maxSkew
+	var searched *document.Outline
+	if skewed {
+		if err := w.addFacesIn(ctx, s, own, false); err != nil {
+			return nil, err
+		}
+		if len(s.faces) > 0 {
+			searched = own // What else the detector sees there is the same face with wrong landmarks, or none.
+		}
+	}
+	if err := w.addFaces(ctx, s, document.Page{Picture: p, ToOriginal: picture.Identity()}, d.QuarterTurns(), searched); err != nil {
+		return nil, err
+	}
+	if own != nil && !skewed && !hasMRZOnBack(d) && !s.hasFaceIn(own) {
+		if err := w.addFacesIn(ctx, s, own, false); err != nil {
+			return nil, err
+		}
+	}
+	for _, other := range d.OtherOutlines() {
+		if err := w.addFacesIn(ctx, s, &other, true); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(s.faces, func(a, b *alignedFace) int { return cmp.Compare(b.face.Box.H, a.face.Box.H) })
+	return s, nil
+}
+
+// addFacesIn adds the faces in an outline. foreign says that it is not the outline of the document that was read.
+func (w *verification) addFacesIn(ctx context.Context, s *side, o *document.Outline, foreign bool) error {
+	const widest = 1600 // pixels; a portrait then has more than the recognisers take
+	if !s.hasFaceIn(o) {
+		if err := w.addFaces(ctx, s, o.Rectify(s.picture, int(min(o.Width()/s.picture.Reduction(), widest))), 0, nil); err != nil {
+			return err
+		}
+	}
+	for _, f := range s.faces {
+		f.foreign = f.foreign || foreign && o.Contains(f.face.Box.Centre()) && !s.holds(f)
+	}
+	return nil
+}
+
+// addFaces adds the faces of a page that are not known yet, and do not lie in an outline that was searched.
+func (w *verification) addFaces(ctx context.Context, s *side, page document.Page, quarters int, searched *document.Outline) error {
+	found, err := w.v.engine.Faces.DetectRotated(ctx, page.Picture, quarters)
+	if err != nil {
+		return err
+	}
+	known := slices.Clone(s.faces)
+	for _, f := range found {
+		centre := f.Through(page.ToOriginal).Box.Centre()
+		if searched != nil && searched.Contains(centre) || slices.ContainsFunc(known, func(k *alignedFace) bool { return k.face.Box.Contains(centre) }) {
+			continue
+		}
+		who, err := w.embed(ctx, page.Picture, f)
+		if err != nil {
+			return err
+		}
+		if who != nil {
+			who.face, who.page = who.face.Through(page.ToOriginal), page
+			s.faces = append(s.faces, who)
+		}
+	}
+	return nil
+}
+
+func (s *side) hasFaceIn(o *document.Outline) bool {
+	return slices.ContainsFunc(s.faces, func(f *alignedFace) bool { return o.Contains(f.face.Box.Centre()) })
+}
+
+// holds reports whether a face is known to lie on the document.
+func (s *side) holds(f *alignedFace) bool {
+	holds, _ := s.document.Holds(f.face.Box.Centre())
+	return holds
+}
+
+// isBeside reports whether a face is known to lie outside the document.
+func (s *side) isBeside(f *alignedFace) bool {
+	holds, known := s.document.Holds(f.face.Box.Centre())
+	return known && !holds
+}
+
+// isCut reports whether the picture's edge runs through a face on a document that leaves the picture.
+func (s *side) isCut(f *alignedFace) bool {
+	const slack = 0.05 // of the face's size
+	b, k := f.face.Box, s.picture.Reduction()
+	return s.document.IsCutOff() &&
+		(b.X < -slack*b.W || b.Y < -slack*b.H || b.X+(1-slack)*b.W > k*float64(s.picture.Width) || b.Y+(1-slack)*b.H > k*float64(s.picture.Height))
+}

@@ -1,0 +1,246 @@
+package document
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"gatehouse/engine/picture"
+)
+
+// Parameters of the search for straight edges. Lengths are pixels of the downscaled picture, and steps are grey levels.
+const (
+	edgeSide    = 640 // long side; a card that spans a fifth of it is still 80 pixels high
+	strokeWidth = 5   // dark marks up to this size are print, not edges
+	minStep     = 3   // less is sensor noise
+	clearStep   = 16  // a larger step is no better evidence of an edge
+	minSegment  = 14
+	maxEdges    = 90
+	edgeCosine  = 0.94 // 20 degrees between a gradient and the normal of its edge
+	// unseenSupport is the evidence that an edge is credited with outside the picture: more than where it is visibly absent, and
+	// less than where it is seen.
+	unseenSupport = 0.4
+)
+
+// edgeMap holds the gradients of a downscaled picture without its print, and the straight edges among them.
+type edgeMap struct {
+	w, h     int
+	scale    float64 // pixels of the picture for each of the map
+	gradient []gradient
+	edges    []*edge
+}
+
+// gradient is the step in brightness or colour across a pixel.
+type gradient struct{ x, y, step float32 }
+
+// edge is a straight line through the whole map.
+type edge struct {
+	at, along vec
+	// support holds the running sum of the evidence for the edge, from -reach to reach pixels along it.
+	support []float32
+}
+
+func newEdgeMap(p *picture.Picture) *edgeMap {
+	scale := max(1, float64(max(p.Width, p.Height))/edgeSide)
+	m := &edgeMap{w: max(3, int(float64(p.Width)/scale)), h: max(3, int(float64(p.Height)/scale)), scale: scale}
+	small := p.Extract(m.w, m.h, picture.Crop(0, 0, float64(m.w)*scale, float64(m.h)*scale, m.w, m.h), picture.Replicate)
+	m.gradient = make([]gradient, m.w*m.h)
+	for _, channel := range opponentChannels(small) {
+		m.addGradients(channel)
+	}
+	for _, s := range mergeSegments(m.segments()) {
+		m.edges = append(m.edges, m.newEdge(s.line()))
+	}
+	return m
+}
+
+// opponentChannels returns the brightness without dark strokes, and two colour differences. The colours tell a pale card from a
+// table of the same brightness.
+func opponentChannels(p *picture.Picture) [3]greyImage {
+	luma, red, blue := newGreyImage(p.Width, p.Height), newGreyImage(p.Width, p.Height), newGreyImage(p.Width, p.Height)
+	for i := range luma.px {
+		r, g, b := int(p.Pix[3*i]), int(p.Pix[3*i+1]), int(p.Pix[3*i+2])
+		luma.px[i], red.px[i], blue.px[i] = byte((r+2*g+b)/4), byte(min(max(128+r-g, 0), 255)), byte(min(max(128+b-(r+g)/2, 0), 255))
+	}
+	return [3]greyImage{luma.morphClose(strokeWidth, strokeWidth).blur(), red.blur().blur(), blue.blur().blur()}
+}
+
+// addGradients keeps a channel's Sobel gradient wherever it is the strongest so far.
+func (m *edgeMap) addGradients(g greyImage) {
+	for y := 1; y < m.h-1; y++ {
+		above, row, below := g.rowWithNeighbours(y)
+		out := m.gradient[y*m.w:][:m.w]
+		for x := 1; x < m.w-1; x++ {
+			dx := float32(int(above[x+1])+2*int(row[x+1])+int(below[x+1])-int(above[x-1])-2*int(row[x-1])-int(below[x-1])) / 3
+			dy := float32(int(below[x-1])+2*int(below[x])+int(below[x+1])-int(above[x-1])-2*int(above[x])-int(above[x+1])) / 3
+			if squared, best := dx*dx+dy*dy, max(out[x].step, minStep); squared > best*best {
+				step := float32(math.Sqrt(float64(squared)))
+				out[x] = gradient{dx / step, dy / step, step}
+			}
+		}
+	}
+}
+
+func (g gradient) evidence() float32 { return min(1, float32(math.Sqrt(float64(g.step/clearStep)))) }
+
+// segment holds the weighted moments of the pixels of a straight piece of an edge.
+type segment struct{ weight, x, y, xx, xy, yy float64 }
+
+func (s segment) plus(o segment) segment {
+	return segment{s.weight + o.weight, s.x + o.x, s.y + o.y, s.xx + o.xx, s.xy + o.xy, s.yy + o.yy}
+}
+
+func pointSegment(q vec, weight float64) segment {
+	return segment{weight, weight * q.x, weight * q.y, weight * q.x * q.x, weight * q.x * q.y, weight * q.y * q.y}
+}
+
+// covariance returns the centre of the pixels and their second moments about it.
+func (s segment) covariance() (at vec, xx, xy, yy float64) {
+	at = vec{s.x / s.weight, s.y / s.weight}
+	return at, s.xx/s.weight - at.x*at.x, s.xy/s.weight - at.x*at.y, s.yy/s.weight - at.y*at.y
+}
+
+// line returns the line that fits the pixels best.
+func (s segment) line() (at, along vec) {
+	at, xx, xy, yy := s.covariance()
+	sin, cos := math.Sincos(math.Atan2(2*xy, xx-yy) / 2)
+	return at, vec{cos, sin}
+}
+
+// distance returns the root mean square distance of the pixels from a line.
+func (s segment) distance(through, along vec) float64 {
+	at, xx, xy, yy := s.covariance()
+	n := along.normal()
+	off := at.sub(through).dot(n)
+	return math.Sqrt(max(0, off*off+n.x*n.x*xx+2*n.x*n.y*xy+n.y*n.y*yy))
+}
+
+// ridges marks the pixels at which the step is largest across their edge.
+func (m *edgeMap) ridges() []bool {
+	const diagonal = 0.38 // the sine of 22.5 degrees
+	sign := func(v float32) int {
+		switch {
+		case v > diagonal:
+			return 1
+		case v < -diagonal:
+			return -1
+		}
+		return 0
+	}
+	on := make([]bool, len(m.gradient))
+	for i, g := range m.gradient {
+		if g.step > 0 { // The map's border has no gradient, so the neighbours exist.
+			across := sign(g.y)*m.w + sign(g.x)
+			on[i] = g.step > m.gradient[i-across].step && g.step >= m.gradient[i+across].step
+		}
+	}
+	return on
+}
+
+// segments chains ridge pixels of one direction, as the Line Segment Detector does (von Gioi 2010).
+func (m *edgeMap) segments() (found []segment) {
+	free := m.ridges()
+	var chain []int
+	for start := range free {
+		if !free[start] {
+			continue
+		}
+		chain, free[start] = append(chain[:0], start), false
+		normal := vec{float64(m.gradient[start].x), float64(m.gradient[start].y)}
+		var s segment
+		for k := 0; k < len(chain); k++ {
+			i := chain[k]
+			s = s.plus(pointSegment(vec{float64(i % m.w), float64(i / m.w)}, float64(m.gradient[i].evidence())))
+			for _, j := range [...]int{i - 1, i + 1, i - m.w - 1, i - m.w, i - m.w + 1, i + m.w - 1, i + m.w, i + m.w + 1} {
+				if !free[j] {
+					continue
+				}
+				g := vec{float64(m.gradient[j].x), float64(m.gradient[j].y)}
+				if cos := g.dot(normal); cos*cos > edgeCosine*edgeCosine*normal.dot(normal) {
+					chain, free[j], normal = append(chain, j), false, normal.add(g.times(math.Copysign(1, cos)))
+				}
+			}
+		}
+		if len(chain) >= minSegment {
+			found = append(found, s)
+		}
+	}
+	return found
+}
+
+// mergeSegments joins the segments of one line, and returns the strongest lines.
+func mergeSegments(all []segment) (lines []segment) {
+	const tolerance = 1.2 // pixels
+	byWeight := func(a, b segment) int { return cmp.Compare(b.weight, a.weight) }
+	slices.SortStableFunc(all, byWeight)
+	all = all[:min(len(all), 5*maxEdges)]
+	for len(all) > 0 {
+		line := all[0]
+		at, along := line.line()
+		all = slices.DeleteFunc(all[1:], func(s segment) bool {
+			if s.distance(at, along) > 5*tolerance {
+				return false
+			}
+			both := line.plus(s)
+			through, direction := both.line()
+			if s.distance(through, direction) > tolerance || line.distance(through, direction) > tolerance {
+				return false
+			}
+			line, at, along = both, through, direction
+			return true
+		})
+		lines = append(lines, line)
+	}
+	slices.SortStableFunc(lines, byWeight)
+	return lines[:min(len(lines), maxEdges)]
+}
+
+// reach is the distance from the map's centre up to which edges are measured. It leaves room for corners outside the picture.
+const reach = edgeSide
+
+// newEdge measures the evidence along a line.
+func (m *edgeMap) newEdge(through, along vec) *edge {
+	centre := vec{float64(m.w), float64(m.h)}.times(0.5)
+	e := &edge{at: through.add(along.times(centre.sub(through).dot(along))), along: along, support: make([]float32, 2*reach+1)}
+	for i := range 2 * reach {
+		e.support[i+1] = e.support[i] + m.evidenceAt(e.at.add(along.times(float64(i-reach))), along.normal())
+	}
+	return e
+}
+
+// contains reports whether the gradients around q are known.
+func (m *edgeMap) contains(q vec) bool {
+	return q.x >= 2 && q.y >= 2 && q.x < float64(m.w-3) && q.y < float64(m.h-3)
+}
+
+// evidenceAt returns how clearly an edge with the given normal passes within a pixel of q, from 0 to 1.
+func (m *edgeMap) evidenceAt(q, normal vec) (best float32) {
+	if !m.contains(q) {
+		return unseenSupport
+	}
+	for _, off := range [...]float64{-1, 0, 1} {
+		at := q.add(normal.times(off))
+		g := m.gradient[int(at.y+0.5)*m.w+int(at.x+0.5)]
+		if math.Abs(float64(g.x)*normal.x+float64(g.y)*normal.y) > edgeCosine {
+			best = max(best, g.evidence())
+		}
+	}
+	return best
+}
+
+// position returns the distance along the edge at which q lies.
+func (e *edge) position(q vec) float64 { return q.sub(e.at).dot(e.along) }
+
+// mean returns the mean evidence between two positions.
+func (e *edge) mean(from, to float64) float64 {
+	i, j := min(max(int(from)+reach, 0), 2*reach), min(max(int(to)+reach, 0), 2*reach)
+	if i == j {
+		return 0
+	}
+	return float64(e.support[j]-e.support[i]) / float64(j-i)
+}
+
+// crossing returns the point that two edges share. They must not be parallel.
+func (e *edge) crossing(o *edge) vec {
+	return e.at.add(e.along.times(o.at.sub(e.at).cross(o.along) / e.along.cross(o.along)))
+}
