@@ -49,6 +49,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
 
   accuracy   measure on the evaluation data; skipped where that is absent
   calibrate  fit the built-in packs' calibrations anew, and write them into cmd/assets
+  camera     verify real phone pictures of specimens and of their photocopies
   challenge  count the simulated customers and attacks that pass the liveness challenge
   chips      verify genuine, altered and foreign chips, and count those that get chip assurance
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
@@ -187,6 +188,9 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"calibrate": func(ctx context.Context, r *figure.Report) error {
 			return faces.Calibrate(ctx, r, &faces.Corpus{Data: f.data, Fresh: f.fresh, Progress: r.Progress}, filepath.Join("cmd", "assets"))
 		},
+		"camera": func(ctx context.Context, r *figure.Report) error {
+			return decisions.RunCamera(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Failures: f.failures}, f.only == "tuning")
+		},
 		"challenge": func(ctx context.Context, r *figure.Report) error {
 			return challenge.Run(ctx, r, challenge.Options{Data: f.data, Only: f.only, People: f.rows, Seed: f.seed, Verbose: f.verbose})
 		},
@@ -195,7 +199,7 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		},
 		"decisions": func(ctx context.Context, r *figure.Report) error {
 			return decisions.Run(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Seed: f.seed, Failures: f.failures,
-				Program: f.binary, Release: f.release})
+				Only: f.only, Program: f.binary, Release: f.release})
 		},
 		"fp16": func(ctx context.Context, r *figure.Report) error { return halfprecision.Run(ctx, r, f.data, f.rows) },
 		"zones": func(ctx context.Context, r *figure.Report) error {
@@ -260,13 +264,14 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, challenge, chips, decisions, fp16, peers, screening)")
+	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, camera, challenge, chips, decisions, fp16, peers, screening)")
 	fs.StringVar(&f.only,
 		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
 			"typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed, "+
 			"again or million; of speed stages, peer, throughput, overhead, decoding or program; of challenge tuning, "+
-			"the people who are otherwise left out")
+			"the people who are otherwise left out; of camera tuning, the designs that are otherwise left out; of decisions honest, untouched, "+
+			"forgeries, attacks, scenes, liveness, specimens or cpu")
 	fs.StringVar(&f.doc, "doc", "",
 		"also write the tables into the command's section of this Markdown `FILE`, the figures into figures.txt beside it, and the summaries and plots")
 	fs.BoolVar(&f.fresh, "fresh", false, "make all templates anew instead of using the kept ones")
@@ -284,7 +289,7 @@ func (f *flags) set() *flag.FlagSet {
 	fs.Uint64Var(&f.seed, "seed", 0,
 		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")
 	fs.StringVar(&f.release, "release", "", "an earlier release's program, a `FILE`, to compare CPU time with (decisions)")
-	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions)")
+	fs.StringVar(&f.failures, "failures", "", "save the pictures and results of wrong decisions in `DIR` (chips, decisions), or of all pictures (camera)")
 	fs.BoolVar(&f.native, "native", false, "let both engines use all of the CPU's instructions instead of AVX2 alone (gallery)")
 	fs.BoolVar(&f.long, "long", false, "all at 1,000,000 rows too: hours (gallery, graph); 10,000,000 events (audit)")
 	fs.StringVar(&f.cluster.Dir, "dir", filepath.Join(figure.BuildDir, "bench-cluster"),

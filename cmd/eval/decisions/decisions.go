@@ -10,6 +10,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"gatehouse"
@@ -32,6 +34,7 @@ type Options struct {
 	// Seed is the number of each row's first case. The number settles a case's
 	// document, format and camera.
 	Seed     uint64
+	Only     string // one part of the table; "" means all
 	Failures string // a folder for the pictures and results of wrong decisions; "" keeps none
 	Program  string // the built program, whose CPU time is measured
 	Release  string // an earlier release's program to measure beside it; may be ""
@@ -60,6 +63,9 @@ func figures() []figure.Figure {
 		all = append(all, figure.Info(a.figure, "%", 1))
 	}
 	return append(all,
+		figure.Goal("skewed_cards_accepted", "%", 1, ">=", 90),
+		figure.Goal("photographs_beside_accepted", "%", 1, "<=", 0),
+		figure.Goal("second_documents_accepted", "%", 1, "<=", 0),
 		figure.Info("liveness_samples_flagged", "%", 1),
 		figure.Goal("specimens_false_alarm", "%", 1, "<=", 5),
 		figure.Info("specimens_unconfirmed", "%", 1),
@@ -71,6 +77,9 @@ func figures() []figure.Figure {
 // Run verifies every case with the default rules and the specimen check waived,
 // and prints one table.
 func Run(ctx context.Context, r *figure.Report, o Options) error {
+	if parts := []string{"", "honest", "untouched", "forgeries", "attacks", "scenes", "liveness", "specimens", "cpu"}; !slices.Contains(parts, o.Only) {
+		return fmt.Errorf("%w: --only %q; use one of%s", figure.ErrUsage, o.Only, strings.Join(parts, " "))
+	}
 	return evaluate(ctx, r, o, figures(), (*evaluation).measure)
 }
 
@@ -117,14 +126,27 @@ The liveness samples come with another person's document, so only their finding 
 Public specimens are included if they have a portrait and a valid MRZ; they have no selfie, so they get no decision.
 CPU time is that of a node with one worker, over honest customers that every program measured decides, after a first verification that loads the models.`,
 	}
-	people, err := e.honest(ctx)
+	people, err := e.london()
+	if err == nil && (e.Only == "" || e.Only == "honest") {
+		people, err = e.honest(ctx, people)
+	}
 	if err != nil {
 		return err
 	}
-	for _, part := range []func(context.Context, cast) error{e.untouched, e.forgeries, e.attacks, e.livenessSamples, e.specimens, e.cpu} {
-		if err := part(ctx, people); err != nil {
+	for _, part := range []struct {
+		name    string
+		measure func(context.Context, cast) error
+	}{{"untouched", e.untouched}, {"forgeries", e.forgeries}, {"attacks", e.attacks}, {"scenes", e.scenes}, {"liveness", e.livenessSamples},
+		{"specimens", e.specimens}, {"cpu", e.cpu}} {
+		if e.Only != "" && e.Only != part.name {
+			continue
+		}
+		if err := part.measure(ctx, people); err != nil {
 			return err
 		}
+	}
+	if e.Only != "" {
+		e.report.Skip("not-chosen")
 	}
 	e.report.Table(e.table)
 	return nil

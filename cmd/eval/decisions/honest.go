@@ -4,11 +4,7 @@ import "context"
 
 // honest verifies each London person once, and returns those who were accepted.
 // If fewer than two were, it returns everybody: attacks need a stranger.
-func (e *evaluation) honest(ctx context.Context) (cast, error) {
-	people, err := e.london()
-	if err != nil {
-		return nil, err
-	}
+func (e *evaluation) honest(ctx context.Context, people cast) (cast, error) {
 	rs, err := e.run(ctx, trial{"honest", e.atMost(len(people)), e.samples(people, (*customer).photographed), stopped})
 	if err != nil {
 		return nil, err
