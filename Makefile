@@ -203,6 +203,7 @@ fuzz: assets
 # Evaluates whole verifications, then their stages. EARLIER names the program of an earlier
 # release to compare CPU time with.
 eval: gatehouse
+	go run ./cmd/eval camera --doc docs/reference/measurements.md
 	go run ./cmd/eval decisions --seed 2000 --doc docs/reference/measurements.md $(EARLIER:%=--release %)
 	go run ./cmd/eval chips --doc docs/reference/measurements.md
 	go run ./cmd/eval challenge --seed 2 --doc docs/reference/measurements.md
