@@ -55,9 +55,11 @@ func (p patch) isGlare(usual patch) bool {
 	return usual.paper < white-lighter/2 && p.paper >= min(usual.paper+lighter, white) && p.ink > (usual.ink+usual.paper)/2
 }
 
+// redder is how many grey levels pale skin is redder than paper, at the least.
+const redder = 20
+
 // isCover reports whether a patch is free of print, and darker or redder than the page's paper. Skin of every colour is one of the two.
 func (p patch) isCover(usual patch) bool {
-	const redder = 20 // grey levels
 	// A shadow keeps the ratio of ink to paper.
 	return (p.paper-p.ink)*usual.paper < (usual.paper-usual.ink)*p.paper/2 && (p.paper < 0.7*usual.paper || p.red > usual.red+redder)
 }
@@ -164,7 +166,8 @@ func obstructionIn(p *picture.Picture, origin, mm, size vec) bool {
 	usual := usualPatch(all)
 	mask := newGreyImage(columns+2, rows+2)
 	for i, p := range all {
-		if p.isGlare(usual) || p.isCover(usual) {
+		// Nails and the edges of fingers have as much contrast as print.
+		if p.isGlare(usual) || p.isCover(usual) || p.red > usual.red+1.5*redder || p.paper < usual.paper/2 {
 			mask.px[(i/columns+1)*mask.w+i%columns+1] = 255
 		}
 	}
@@ -174,13 +177,16 @@ func obstructionIn(p *picture.Picture, origin, mm, size vec) bool {
 // IsObstructed reports whether glare or a cover lies on a face in p, given its centre and its height in original pixels. A faint
 // portrait is compared with the paper around it.
 func IsObstructed(p *picture.Picture, centre [2]float64, height float64) bool {
-	const across, inner = 12, 4 // patches; the inner ones lie on the face
+	const (
+		across, inner = 12, 4 // patches; the inner ones lie on the face
+		smooth        = 9     // grey levels; a dark face has more detail than a finger
+	)
 	side := height / p.Reduction() / inner
 	origin := vec{centre[0], centre[1]}.times(1 / p.Reduction()).sub(vec{side, side}.times(across / 2))
 	all := samplePatches(p, origin, vec{side, 0}, vec{0, side}, across, across)
 	usual, hidden := usualPatch(all), 0
 	for i := range inner * inner {
-		if p := all[((across-inner)/2+i/inner)*across+(across-inner)/2+i%inner]; p.isGlare(usual) || p.isCover(usual) && p.paper-p.ink < minStep*3 {
+		if p := all[((across-inner)/2+i/inner)*across+(across-inner)/2+i%inner]; p.isGlare(usual) || p.isCover(usual) && p.paper-p.ink < smooth {
 			hidden++
 		}
 	}
@@ -190,7 +196,7 @@ func IsObstructed(p *picture.Picture, centre [2]float64, height float64) bool {
 // isObstructed reports whether glare or a cover lies on the data of a visual zone. The portrait is on the left, and may look like either.
 func (z visualZone) isObstructed(p *picture.Picture) bool {
 	left := 0.37 * z.width
-	return obstructionIn(p, z.pixelAt(left, 1.5*pageMargin), z.mm, vec{z.width - pageMargin - left, z.height - 1.5*pageMargin})
+	return obstructionIn(p, z.pixelAt(left, pageMargin), z.mm, vec{z.width - pageMargin - left, z.height - pageMargin})
 }
 
 // isCardObstructed reports whether glare or a cover lies on the middle of a card. The portrait may be at either end.
