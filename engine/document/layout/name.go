@@ -55,8 +55,11 @@ func (p *page) takeName(field string, s *segment) bool {
 
 var (
 	// postcodeLine matches the last line of an address in the United States or Canada.
-	postcodeLine = regexp.MustCompile(`[A-Za-z][ ,.]+[A-Z]{2}[ ,.]*(\d{5}(-?\d{4})?|[A-Z]\d[A-Z] ?\d[A-Z]\d)$`)
-	streetLine   = regexp.MustCompile(`^(\d+ ?.*[A-Za-z]{2}|P\.? ?O\.? ?BOX)`)
+	postcodeLine         = regexp.MustCompile(`[A-Za-z][ ,.]+[A-Z]{2}[ ,.]*(\d{5}(-?\d{4})?|[A-Z]\d[A-Z] ?\d[A-Z]\d)$`)
+	startsInSmallLetters = regexp.MustCompile(`^\PL*\p{Ll}{2}`)
+	// degreesLine matches academic degrees, which some issuers print on a line of their own above the name.
+	degreesLine = regexp.MustCompile(`(?i)^((MAG|DR|PROF|ING|DIPL)\.[- ]?)+$`)
+	streetLine  = regexp.MustCompile(`^(\d+ ?.*[A-Za-z]{2}|P\.? ?O\.? ?BOX)`)
 )
 
 // findStreet returns the first line of the address, or nil.

@@ -27,7 +27,7 @@ func (c *Catalogue) Read(lines []Line, own []*Layout, today time.Time) Reading {
 		return len(l.Text) > maxLineBytes || !utf8.ValidString(l.Text) || !(l.W > 0 && l.H > 0)
 	})
 	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.Y+a.H/2, b.Y+b.H/2) })
-	legible := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Score < minLegible })
+	legible := slices.DeleteFunc(slices.Clone(lines), func(l Line) bool { return l.Score < minLegible || degreesLine.MatchString(l.Text) })
 	all := slices.Concat(own, c.layouts)
 	l := all[slices.IndexFunc(all, func(l *Layout) bool { return l.applies(legible) })] // The last one always applies.
 	p := &page{rules: c.rulesOf(l), countries: c.countries, today: today, valueSize: valueSizeOf(legible), found: map[string]candidate{}}

@@ -57,6 +57,12 @@ func summary(r Reading) string {
 }
 
 var cards = []struct{ name, card, want string }{
+	{"a caption that goes on", `
+		IDENTITY CARD
+		Name oder Kunstname
+		SPECIMEN
+		Date of birth
+		09.09.1971`, "captions||SPECIMEN||1971-09-09||"},
 	{"numbers joined to the values", `
 		PATENTE DI GUIDA  REPUBBLICA ITALIANA
 		1.BIANCHI

@@ -54,7 +54,9 @@ func (p *page) candidates(s *segment, field string) []candidate {
 			add(Value{Value: sex}, 0, len(text))
 		}
 	case Surname, GivenNames, fullName:
-		if name := p.nameOf(text); name != "" {
+		// A word in small letters that follows a caption without a colon is more of that caption.
+		continues := s.prev != nil && !s.prev.isLabel && !strings.Contains(s.line.Text, ":") && startsInSmallLetters.MatchString(text)
+		if name := p.nameOf(text); name != "" && !continues {
 			add(Value{Value: name}, 0, len(text))
 		}
 	default:

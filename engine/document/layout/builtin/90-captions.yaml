@@ -13,7 +13,8 @@ fields:
       First and middle names]
   name:
     captions: [Name, Names, Full name, Holder's name, Name of holder, Surname and given names, Surname and given name, Family name and given name,
-      Family and given name, Name and surname, Nom, Noms, Nom et prénom, Nom et prénoms, Nom complet, Vor- und Nachname, Nombre, Nombre completo,
+      Family and given name, Name and surname, Nom, Noms, Nom et prénom, Nom et prénoms, Nom complet, Vor- und Nachname,
+      Name und Vorname, Surname and first name, Nombre, Nombre completo,
       Apellidos y nombres, Nombres y apellidos, Apellido y nombre, Nome, Nome completo, Cognome e nome, Naam, Imię i nazwisko, Jméno a příjmení,
       Ime i prezime, Ime in priimek, Nume, Nume și prenume, Név, Családi és utónév, Namn, Navn, Nimi, Nafn, Adı Soyadı, Nama, Nama lengkap, Họ và tên,
       Họ tên, Pangalan, 'Last name, first name, middle name']
