@@ -264,7 +264,8 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
-	fs.StringVar(&f.data, "data", "../shared/data", "`DIR` with the evaluation data (accuracy, calibrate, camera, challenge, chips, decisions, fp16, peers, screening)")
+	fs.StringVar(&f.data, "data", "../shared/data",
+		"`DIR` with the evaluation data (accuracy, calibrate, camera, challenge, chips, decisions, fp16, peers, screening)")
 	fs.StringVar(&f.only,
 		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+

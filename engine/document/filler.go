@@ -49,7 +49,8 @@ func matchOwnFillers(lines []matchedLine, read []decodedLine) {
 	}
 	usual := slices.Sorted(slices.Values(alike))[len(all)/2]
 	for i, s := range all {
-		if like := &s.line.correlations[s.k][filler]; float64(*like) < s.line.minVisible && alike[i] >= usual-minOutlierGap && s.line.occlusion(s.k) == mrz.Unclear {
+		like := &s.line.correlations[s.k][filler]
+		if float64(*like) < s.line.minVisible && alike[i] >= usual-minOutlierGap && s.line.occlusion(s.k) == mrz.Unclear {
 			*like = float32(s.line.median - cleanGap)
 		}
 	}

@@ -115,7 +115,7 @@ func (s *side) recordOutlines(both bool) {
 		return
 	}
 	for _, q := range s.whole.quads() {
-		if q.score >= minToSearch && !slices.ContainsFunc(own, q.overlaps) {
+		if q.score >= minToSearch && !q.contains(own[0].centre()) { // It may lie partly under the document.
 			s.frames = append(s.frames, s.outlineOf(q.quad))
 		}
 	}

@@ -96,8 +96,8 @@ func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, 
 func (w *verification) checkSinglePerson(sides []*side, largest float64) error {
 	for _, s := range sides {
 		for _, f := range s.faces {
-			if f == w.portrait || f.ghost || f.face.Score < minFaceScore || w.portrait.defect != "" ||
-				!f.foreign && (f.defect != "" || s.relativeHeight(f) < secondPortrait*largest || s.document.IsBackground(f.face.Box.Centre(), f.face.Box.Long())) {
+			minor := f.defect != "" || s.relativeHeight(f) < secondPortrait*largest || s.document.IsBackground(f.face.Box.Centre(), f.face.Box.Long())
+			if f == w.portrait || f.ghost || f.face.Score < minFaceScore || w.portrait.defect != "" || minor && !f.foreign {
 				continue
 			}
 			c, err := w.v.engine.Faces.Compare(w.portrait.template, f.template)

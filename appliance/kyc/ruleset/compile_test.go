@@ -38,7 +38,7 @@ func document(conditions ...string) string {
 
 // Any change to the default set needs a new version, here and in default.json.
 func TestDefaultVersion(t *testing.T) {
-	const want = "default/6 sha256:4d23fb2f426e5f3e0e869adcdbc32424a7e77c8f7e2d8854dda7f3da405df38e"
+	const want = "default/7 sha256:7df0bb04265c8183460a6232ff08bb3b72160bef936daa4eb9fc700c412b280e"
 	if got := standard(t).Version(); got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
