@@ -140,6 +140,26 @@ func (c *printCheck) addOtherSide(ctx context.Context, s *side) error {
 	return c.addPicture(ctx, s, nil)
 }
 
+// addFrontBeside adds the lines of a card that lies beside the back in the only picture, and reports whether it is the front.
+func (c *printCheck) addFrontBeside(ctx context.Context) (bool, error) {
+	back := c.main
+	if len(c.sides) > 1 || c.d.MRZ.Format != mrz.TD1 || len(back.candidates) == 0 {
+		return false, nil
+	}
+	for _, q := range back.whole.alone(minAlone, back.candidates[0].quad) {
+		front := &side{Document: &Document{Quality: maps.Clone(back.Quality)}, original: back.original, whole: back.whole}
+		if ok, err := c.r.rectifyCard(ctx, front, []scoredQuad{{quad: q}}, textSide*2/3); err != nil {
+			return false, err
+		} else if ok {
+			sh := c.r.newSheet(front.detections.p, front.detections.lines, vec{1, 0})
+			sh.toWhole = &front.toWhole
+			err := c.addSheet(ctx, back, sh)
+			return c.d.findLink(sh.printedLines()) != nil, err
+		}
+	}
+	return false, nil
+}
+
 // cardSheet returns the lines of the card in the best of some outlines, or nil if it has no text. A card that is large and level
 // needs no second detection.
 func (r *Reader) cardSheet(ctx context.Context, s *side, rivals []scoredQuad) (*sheet, error) {

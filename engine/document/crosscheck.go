@@ -35,9 +35,9 @@ type PrintCheckResult struct {
 	// names, birth, number and expiry are present in the MRZ.
 	Confirmed int `json:"confirmed"`
 	Compared  int `json:"compared"`
-	// Sufficient is true if the names and all other fields agree. Not every document prints every field, so
-	// one field other than the names may be missing, provided that no printed text could be a different value
-	// for it.
+	// Sufficient is true if the names and all other fields agree. Not every card prints every field, so
+	// one field other than the names may be missing, provided that it has no caption and no printed text could be
+	// a different value for it.
 	Sufficient bool `json:"sufficient"`
 	// Legible is false if low resolution, blur or glare prevents a better result.
 	Legible bool `json:"legible"`
@@ -174,16 +174,16 @@ func (d *Document) needsCaption(l printedLine) bool {
 func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 	d.resolveDates(lines)
 	d.Conflicts, d.Print = []Conflict{}, &PrintCheckResult{Legible: !poor, Issued: d.findIssueDate(lines)}
-	excused := 0
+	excused, hidden := 0, 0
 	for _, name := range printedFields {
 		if !d.isComparable(name) {
 			continue
 		}
 		field := d.Fields[name]
 		f := d.checkField(name, lines)
-		if hidden := d.hiddenLine(name, f); hidden != nil {
-			f.agreement, f.visual, f.mismatch = "", "", hidden
-			d.Print.Legible, hidden.sheet.obstructed = false, true
+		if l := d.hiddenLine(name, f); l != nil {
+			f.agreement, f.visual, f.mismatch = "", "", l
+			d.Print.Legible, l.sheet.obstructed = false, true
 		} else if f.agreement == Conflicts && f.slight && poor {
 			f.agreement, f.visual = "", ""
 		}
@@ -195,10 +195,17 @@ func (d *Document) comparePrinted(lines []printedLine, poor bool) {
 		case f.agreement == Conflicts:
 			d.Conflicts = append(d.Conflicts, Conflict{name, field.Value, f.visual})
 		case f.mismatch == nil && !poor && name != fieldSurname && name != fieldGiven:
-			excused = 1
+			if d.mustPrint(name, lines) {
+				hidden++
+			} else {
+				excused = 1
+			}
 		case slices.ContainsFunc(lines, func(l printedLine) bool { return d.isMisread(name, &l) }):
 			d.Print.Legible = false // The field is there, but was not read.
 		}
+	}
+	if hidden > 0 && d.Print.Confirmed+hidden+excused == d.Print.Compared { // With other faults, it may be no document at all.
+		d.Print.Legible = false
 	}
 	d.Print.Sufficient = d.Print.Confirmed+excused == d.Print.Compared && d.Print.Confirmed >= minConfirmed && !d.hasOmittedGivenNames(lines)
 	d.Trusted = d.isTrusted()
@@ -216,6 +223,12 @@ func (d *Document) hiddenLine(field string, f fieldMatch) *printedLine {
 		return f.lines[0]
 	}
 	return nil
+}
+
+// mustPrint reports whether the document is known to print a field: every passport does (Doc 9303-4, 4.1.1), and so does a document
+// that has its caption. If such a field is not found, something hides it.
+func (d *Document) mustPrint(field string, lines []printedLine) bool {
+	return d.MRZ.Format == mrz.TD3 || slices.ContainsFunc(lines, func(l printedLine) bool { return l.isCaption && l.caption == field })
 }
 
 // isMisread reports whether a line is close to a field's value, but was read without confidence or cannot be such a value at all.

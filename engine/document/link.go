@@ -49,7 +49,7 @@ func (s *side) link(main *Document, lines []printedLine) {
 		for _, l := range m.lines {
 			places = append(places, l.place(s.sheetToWhole(l.sheet).Then(s.wholeToOriginal())))
 		}
-		s.links = append(s.links, places)
+		s.links, s.named = append(s.links, places), main.findField(fieldSurname, lines).agreement.Agrees()
 	}
 }
 
@@ -66,6 +66,9 @@ func (l *printedLine) place(toOriginal picture.Transform) linePlace {
 
 // IsLinked reports whether this side's printed text has the names or the number of the document's MRZ.
 func (d *Document) IsLinked() bool { return len(d.links) > 0 }
+
+// HasName reports whether this side is linked to the MRZ and prints the holder's surname, as the front of a card does.
+func (d *Document) HasName() bool { return d.named }
 
 // IsLinkedTo reports whether the text that links this side to the MRZ is printed beside a face, in its orientation and at a
 // fitting size. IsLinked alone does not prove that, because a picture can also show another document or a person. eyes and mouth

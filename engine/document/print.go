@@ -57,6 +57,8 @@ func (c *printCheck) resolveFields(ctx context.Context, everything bool) error {
 	if err != nil {
 		return err
 	}
+	// The zone's margin may cut through the lines of whatever lies next to the page.
+	boxes = slices.DeleteFunc(boxes, func(b box) bool { return !c.viz.contains(b) || c.main.isOutside(b) })
 	if err := c.addSheet(ctx, c.main, c.r.newSheet(c.main.detections.p, boxes, c.viz.readingDirection())); err != nil {
 		return err
 	}
@@ -85,6 +87,9 @@ func (c *printCheck) resolveFields(ctx context.Context, everything bool) error {
 // addSurroundings adds the lines that the first sheets have left out. The front of a card may lie beside its back, and an outline
 // may be wrong. But what surrounds a page that has confirmed some of its MRZ is a newspaper or a form, and says nothing about it.
 func (c *printCheck) addSurroundings(ctx context.Context) error {
+	if found, err := c.addFrontBeside(ctx); err != nil || found {
+		return err
+	}
 	for _, s := range c.sides {
 		var known func(box) bool
 		switch outlined := len(s.candidates) > 0; {

@@ -140,6 +140,7 @@ type Document struct {
 
 	// links holds, for each field that ties this side to the MRZ, the printed lines that show it.
 	links [][]linePlace
+	named bool // the surname is among them
 	// outlines are the possible outlines of the side with the portrait, best first, and others those of other documents.
 	outlines, others []Outline
 	frames           []Outline // whatever else may be the edge of a document or a photograph

@@ -44,8 +44,11 @@ func (s *side) wholeToOriginal() picture.Transform {
 
 // sheetToWhole maps the pixels of one of the side's sheets to those of whole.
 func (s *side) sheetToWhole(sh *sheet) picture.Transform {
-	if sh.p == s.whole.p {
+	switch {
+	case sh.p == s.whole.p:
 		return picture.Identity()
+	case sh.toWhole != nil:
+		return *sh.toWhole
 	}
 	return s.toWhole
 }
@@ -70,6 +73,15 @@ func (s *side) rectify(width int) {
 	s.rectified = true
 }
 
+// isOutside reports whether a line of the picture that is being read lies outside all of the document's possible outlines.
+func (s *side) isOutside(line box) bool {
+	at := line.c
+	if s.rectified {
+		at = at.through(s.toWhole)
+	}
+	return len(s.candidates) > 0 && !slices.ContainsFunc(s.candidates, func(q scoredQuad) bool { return q.contains(at) })
+}
+
 // pageWidth returns the width at which a page keeps its detail when it is rectified. More than 35 pixels for each character of an
 // MRZ would add nothing.
 func pageWidth(q quad) int {
@@ -84,7 +96,7 @@ func (s *side) toOriginalTexts(sh *sheet, texts []Text) []Text {
 	}
 	for i, t := range texts {
 		x, y, w, h := t.Box[0], t.Box[1], t.Box[2], t.Box[3]
-		texts[i].Box = boxOf(quad{{x, y}, {x + w, y}, {x + w, y + h}, {x, y + h}}.through(s.toWhole)).boundingBox(s.original.Reduction())
+		texts[i].Box = boxOf(quad{{x, y}, {x + w, y}, {x + w, y + h}, {x, y + h}}.through(s.sheetToWhole(sh))).boundingBox(s.original.Reduction())
 	}
 	return texts
 }

@@ -31,6 +31,8 @@ type sheet struct {
 	p     *picture.Picture
 	right vec // reading direction
 	lines []*line
+	// toWhole maps the sheet into its picture if it is a second card there, and is otherwise nil.
+	toWhole *picture.Transform
 	// obstructed is true if a part of a field's line is hidden.
 	obstructed bool
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/engine/document"
@@ -54,8 +55,13 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 		}
 		w.several = cmp.Or(w.several, "the face lies beside the document")
 	}
+	front := slices.IndexFunc(sides, func(s *side) bool { return s.document.HasName() })
 	switch {
 	case w.several != "" || mrzSide.document.MRZ == nil:
+		return at, nil
+	case hasMRZOnBack(mrzSide.document) && front >= 0 && !at.document.HasName():
+		// A face on the back is a ghost portrait at best, and may be a photograph that was laid there.
+		w.unproven, sides[front].hidden = "the side with the name has no portrait", "the portrait"
 		return at, nil
 	case home && !(hasMRZOnBack(mrzSide.document) && at.document.IsLinked()):
 		// A face next to a card's MRZ is not enough if the picture also shows the front, where the portrait belongs.
@@ -69,7 +75,7 @@ func (w *verification) checkSingleDocument(ctx context.Context, sides []*side, m
 }
 
 // choosePortrait picks the largest face beside the MRZ. If there is none, or the portrait may be on another
-// side as on cards, it picks the largest of all. A face outside the document's outline is the last choice. It returns whether the
+// side as on cards, it picks the largest on the side with the name, or of all. A face outside the document's outline is the last choice. It returns whether the
 // portrait is on the MRZ's page, and its side.
 func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, at *side) {
 	on := locatePage(mrzSide.document)
@@ -78,6 +84,9 @@ func (w *verification) choosePortrait(sides []*side, mrzSide *side) (home bool, 
 		for _, f := range s.faces {
 			byMRZ, rank := s == mrzSide && on.contains(f.face.Box), s.relativeHeight(f) // The height is below 2.
 			if byMRZ && !hasMRZOnBack(mrzSide.document) {
+				rank += 2
+			}
+			if s.document.HasName() && hasMRZOnBack(mrzSide.document) {
 				rank += 2
 			}
 			if !s.isBeside(f) {

@@ -53,15 +53,21 @@ func TestCardOnATable(t *testing.T) {
 	}{
 		"diagonal":                            {[]specimen.Item{at(own, 800, 600, 950, 40)}, ownBack, ""},
 		"small and upside down":               {[]specimen.Item{at(own, 600, 500, 700, 200)}, ownBack, ""},
+		"both sides in one picture":           {[]specimen.Item{at(own, 430, 330, 740, -12), at(ownBack, 1150, 850, 740, 185)}, nil, ""},
 		"portrait cut off":                    {[]specimen.Item{at(own, 230, 600, 950, 0)}, ownBack, "document.no_portrait"},
 		"photograph beside, portrait cut off": {[]specimen.Item{at(stolen, 230, 600, 950, 0), at(face, 830, 500, 220, 0)}, stolenBack, "document.hidden"},
 		"photograph above, portrait covered": {[]specimen.Item{at(stolen, 800, 700, 950, 0), at(specimen.Table(10, 13, 2), 470, 600, 210, 0),
 			at(face, 800, 240, 220, 0)}, stolenBack, "document.several"},
+		"photograph on the back, portrait cut off": {[]specimen.Item{at(stolen, 230, 600, 950, 0)},
+			specimen.Lay(stolenBack, at(face, 200, 190, 220, 0)), "document.hidden"},
 		"a small second card": {[]specimen.Item{at(own, 540, 600, 950, 0), at(stolen, 1320, 600, 420, 50)}, ownBack, "document.several"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := verified(t, v, measurement.Evidence{Document: onTable(t, c.front...), DocumentBack: onTable(t, at(c.back, 800, 600, 900, 25)),
-				Selfie: photo(t, "obama2")})
+			in := measurement.Evidence{Document: onTable(t, c.front...), Selfie: photo(t, "obama2")}
+			if c.back != nil {
+				in.DocumentBack = onTable(t, at(c.back, 800, 600, 900, 25))
+			}
+			r := verified(t, v, in)
 			if got := append(codeList(r), "")[0]; got != c.want {
 				t.Errorf("%s for %q, want %q; %+v", r.Decision, codeList(r), c.want, signal(t, r, ruleset.Single))
 			}
@@ -102,19 +108,25 @@ func TestObstructedField(t *testing.T) {
 	}
 	number := d.Text[slices.IndexFunc(d.Text, func(l document.Text) bool { return strings.HasSuffix(l.Text, genuine.Fields.Number) })].Box
 	end, middle, y := number[0]+number[2], number[0]+number[2]/2, number[1]+number[3]/2
+	tape := specimen.Item{Picture: picture.New(60, 10), X: middle, Y: y, Size: 1.1 * number[2]}
 	glare, finger := [3]float64{255, 255, 255}, [3]float64{170, 110, 90}
 	for name, c := range map[string]struct {
 		p    *picture.Picture
 		want []string
 	}{
-		"glare on the last character": {blot(page, end+25, y, 75, glare), []string{"document.hidden", "document.illegible"}},
-		"finger on the last three":    {blot(page, end, y, 95, finger), []string{"document.hidden", "document.illegible"}},
-		"finger on all of it":         {blot(page, middle, y, 160, finger), []string{"document.hidden", "document.illegible"}},
-		"glare beside a forged name":  {blot(forged, 1380, 600, 75, glare), []string{"document.print"}},
+		"glare on the last character":     {blot(page, end+25, y, 75, glare), []string{"document.hidden", "document.illegible"}},
+		"finger on the last three":        {blot(page, end, y, 95, finger), []string{"document.hidden", "document.illegible"}},
+		"finger on all of it":             {blot(page, middle, y, 160, finger), []string{"document.hidden", "document.illegible"}},
+		"tape on all of it":               {specimen.Lay(page, tape), []string{"document.hidden", "document.illegible"}},
+		"forged name, tape on the number": {specimen.Lay(forged, tape), []string{"document.print", "document.hidden"}},
+		"glare beside a forged name":      {blot(forged, 1380, 600, 75, glare), []string{"document.print"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := verified(t, v, measurement.Evidence{Document: jpeg(t, c.p), Selfie: photo(t, "obama2")})
-			if !slices.Equal(codeList(r), c.want) {
+			if retaken := r.Pictures(ruleset.Visible) != nil; retaken == slices.Contains(c.want, "document.print") {
+				t.Errorf("retaken: %t", retaken)
+			}
+			if !slices.Equal(slices.Sorted(slices.Values(codeList(r))), slices.Sorted(slices.Values(c.want))) {
 				t.Errorf("%s for %q, want %q; the print is %+v", r.Decision, codeList(r), c.want, r.Print)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -98,7 +99,8 @@ type Result struct {
 	sides map[ruleset.Part][]Input // pictures that show each document part, if known
 }
 
-// Pictures returns the pictures that a signal depends on, or nil if no retake would change it.
+// Pictures returns the pictures that a signal depends on, or nil if no retake would change it. A document whose print legibly
+// conflicts with its MRZ is not retaken, because the next picture could hide the conflict.
 func (r *Result) Pictures(signal string) []Input {
 	switch part := ruleset.Lookup(signal).Picture; part {
 	case "":
@@ -108,6 +110,11 @@ func (r *Result) Pictures(signal string) []Input {
 	case ruleset.MissingSide: // the sides may come in either order
 		return []Input{DocumentBack}
 	default:
+		if slices.ContainsFunc(r.Reasons, func(reason ruleset.Reason) bool {
+			return reason.Signal == ruleset.Print && reason.Class != ruleset.Retake
+		}) {
+			return nil
+		}
 		if known := r.sides[part]; known != nil {
 			return known
 		}
