@@ -28,7 +28,7 @@ func (r *Reader) cardOutlines(ctx context.Context, s *side) (places [][]scoredQu
 		places = append(places, byText)
 	}
 	const sameArea = 0.2 // the difference of the logarithms
-	all := s.whole.quads()
+	all := s.whole.withoutInnerFrames(lines)
 	if len(all) > 0 && all[0].score >= minAroundText && (places == nil || !places[0][0].overlaps(all[0].quad) ||
 		math.Abs(math.Log(places[0][0].area()/all[0].area())) > sameArea) {
 		places = append(places, rerank(all, all[0].right(), minAroundText, func(q quad, _ picture.Transform) (float64, bool) {

@@ -62,7 +62,7 @@ func (o *detections) aroundText(lines []box, right vec, points ...vec) []scoredQ
 		slack           = 0.02 // of the page
 	)
 	lines = slices.DeleteFunc(slices.Clone(lines), func(b box) bool { return b.ratio() < 2 })
-	return rerank(o.quads(), right, minAroundText, func(q quad, toUnit picture.Transform) (float64, bool) {
+	return rerank(o.withoutInnerFrames(lines), right, minAroundText, func(q quad, toUnit picture.Transform) (float64, bool) {
 		along, cut := 0, 0
 		for _, b := range lines {
 			if !q.contains(b.c) {
@@ -79,6 +79,24 @@ func (o *detections) aroundText(lines []box, right vec, points ...vec) []scoredQ
 		}
 		return perLine*float64(min(along, plenty)-plenty) - perCut*float64(cut),
 			along >= fewestLines && !slices.ContainsFunc(points, func(p vec) bool { return !q.contains(p) })
+	})
+}
+
+// withoutInnerFrames returns the picture's outlines, except for those that may be printed on the document. A picture with the shape
+// of a document may be a tight crop, in which the portrait's frame or a field of colour is the clearest outline, and text lies around it.
+func (o *detections) withoutInnerFrames(lines []box) []scoredQuad {
+	const least, most = 1.36, 1.72 // aspect ratios, between those of 4:3 and 16:9
+	if aspect := float64(max(o.p.Width, o.p.Height)) / float64(min(o.p.Width, o.p.Height)); aspect < least || aspect > most {
+		return o.quads()
+	}
+	return slices.DeleteFunc(slices.Clone(o.quads()), func(q scoredQuad) bool {
+		around := 0
+		for _, l := range lines {
+			if !q.contains(l.c) {
+				around++
+			}
+		}
+		return around > 0 && (q.score < minAlone || 2*around > len(lines))
 	})
 }
 

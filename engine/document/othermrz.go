@@ -71,7 +71,7 @@ func (r *Reader) countOtherMRZs(ctx context.Context, in *side, found *candidate)
 			return 0, err
 		}
 	}
-	for _, q := range in.whole.alone(minAlone, in.mrzPlace) {
+	for _, q := range in.whole.alone(minAlone, in.leastPage()) {
 		page, toWhole := in.view(q, pageWidth(q))
 		if err := search(page, 0, toWhole); err != nil {
 			return 0, err

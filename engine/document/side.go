@@ -115,7 +115,7 @@ func (s *side) recordOutlines(both bool) {
 		own, s.outlines = append(own, q.quad), append(s.outlines, s.outlineOf(q.quad))
 	}
 	if s.MRZ != nil {
-		own = append(own, s.mrzPlace)
+		own = append(own, s.leastPage())
 	}
 	if len(own) == 0 {
 		return
@@ -135,6 +135,14 @@ func (s *side) recordOutlines(both bool) {
 		s.Outline = &s.outlines[0]
 	}
 	s.cutOff = s.isCut()
+}
+
+// leastPage returns what an MRZ's page covers at the least, even if it has no outline. The frames of its portraits lie there, and are
+// no other documents.
+func (s *side) leastPage() quad {
+	m := s.mrzPlace
+	up := m.right().normal().times(-1 / cardAspect)
+	return quad{m[3].add(up), m[2].add(up), m[2], m[3]}
 }
 
 // isCut reports whether the best outline leaves the picture by more than the document's unprinted border.
