@@ -57,7 +57,7 @@ func (c *printCheck) resolveFields(ctx context.Context, everything bool) error {
 	if err != nil {
 		return err
 	}
-	// The zone's margin may cut through the lines of whatever lies next to the page.
+	// The margin of the visual zone may cut through the lines of whatever lies next to the page.
 	boxes = slices.DeleteFunc(boxes, func(b box) bool { return !c.viz.contains(b) || c.main.isOutside(b) })
 	if err := c.addSheet(ctx, c.main, c.r.newSheet(c.main.detections.p, boxes, c.viz.readingDirection())); err != nil {
 		return err

@@ -133,7 +133,9 @@ func (s *sheet) rereadDoubtfulValues(ctx context.Context, read layout.Reading) e
 			return err
 		}
 		votes := &line{readings: slices.Clone(l.readings)}
-		slices.SortStableFunc(l.readings, func(a, b reading) int { return cmp.Compare(votes.votesFor(b), votes.votesFor(a)) })
+		slices.SortStableFunc(l.readings, func(a, b reading) int { // The recogniser drops spaces, and rarely invents them.
+			return cmp.Or(cmp.Compare(votes.votesFor(b), votes.votesFor(a)), strings.Count(b.text, " ")-strings.Count(a.text, " "))
+		})
 	}
 	return nil
 }

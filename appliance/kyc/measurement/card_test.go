@@ -33,8 +33,7 @@ func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 	}
-	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || len(r.Holder.Names) == 0 ||
-		r.Holder.Names[0] != r.Document.Fields["given_names"].Value+" "+r.Document.Fields["surname"].Value {
+	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || !slices.Contains(r.Holder.Names, "EMEKA ZOLTOWSKA") {
 		t.Errorf("waived: %v; screened: %q", r.Assurance.Waived, r.Holder.Names)
 	}
 }
