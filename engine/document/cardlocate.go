@@ -151,7 +151,7 @@ func (c *printCheck) addFrontBeside(ctx context.Context) (bool, error) {
 		if ok, err := c.r.rectifyCard(ctx, front, []scoredQuad{{quad: q}}, textSide*2/3); err != nil {
 			return false, err
 		} else if ok {
-			sh := c.r.newSheet(front.detections.p, front.detections.lines, vec{1, 0})
+			sh := c.r.newUprightSheet(front.detections.p, front.detections.lines, vec{1, 0})
 			sh.toWhole = &front.toWhole
 			err := c.addSheet(ctx, back, sh)
 			return c.d.findLink(sh.printedLines()) != nil, err
@@ -171,7 +171,7 @@ func (r *Reader) cardSheet(ctx context.Context, s *side, rivals []scoredQuad) (*
 		if ok, err := r.rectifyCard(ctx, s, rivals, textSide*2/3); err != nil || !ok {
 			return nil, err
 		}
-		return r.newSheet(s.detections.p, s.detections.lines, vec{1, 0}), nil
+		return r.newUprightSheet(s.detections.p, slices.Clone(s.detections.lines), vec{1, 0}), nil
 	}
 	right, err := r.findReadingDirection(ctx, s.whole.p, lines)
 	for i := range rivals {
@@ -179,7 +179,7 @@ func (r *Reader) cardSheet(ctx context.Context, s *side, rivals []scoredQuad) (*
 	}
 	s.detections, s.rectified, s.candidates = s.whole, false, rivals
 	s.measureOutlined()
-	return r.newSheet(s.whole.p, lines, right), err
+	return r.newUprightSheet(s.whole.p, lines, right), err
 }
 
 // touchesEdge reports whether a line reaches the edge of its picture, beyond which it may go on.
