@@ -72,7 +72,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 	}
 	n, in := inside(t)
 	n.Clock.Stop(t)
-	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/biden.jpg"), 1)
+	h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, "samples/biden.jpg"), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -102,7 +102,7 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 	n, in := inside(t)
 	n.Clock.Stop(t)
 	seat := func(sample string) *head.Customer {
-		h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, sample), 1)
+		h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, sample), 1)
 		if err != nil {
 			t.Fatal(err)
 		}

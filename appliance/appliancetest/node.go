@@ -20,7 +20,6 @@ import (
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/base/egress/egresstest"
-	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
 )
 
@@ -86,8 +85,9 @@ func Open(t testing.TB, options ...Option) *Node {
 // openModels returns a configuration with only the engine and the built-in packs.
 func openModels(t testing.TB) appliance.Config {
 	t.Helper()
-	packs := enginetest.Packs(t)
-	return appliance.Config{Builtin: packs, Engine: engine.Config{Runtime: enginetest.Runtime(t), Pack: packs[0], Decoders: enginetest.ReadAsset}}
+	c := appliance.Config{Builtin: enginetest.Packs(t), Engine: enginetest.CachedConfig(t)}
+	c.Engine.Pack = c.Builtin[0]
+	return c
 }
 
 // confined gives a node a dialer that asks no name server and opens no connection, unless the test has set its own. A

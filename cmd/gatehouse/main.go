@@ -24,5 +24,6 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second Ctrl-C kills the process
-	os.Exit(app.Run(ctx, cli.Build{Version: version, ReleaseKeys: releaseKeys, Manual: archive.Open()}, os.Args[1:], os.Stdout, os.Stderr))
+	build := cli.Build{Version: version, ReleaseKeys: releaseKeys, Manual: archive.Open(), Inferences: inferenceCache()}
+	os.Exit(app.Run(ctx, build, os.Args[1:], os.Stdout, os.Stderr))
 }

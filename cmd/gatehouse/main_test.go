@@ -20,6 +20,8 @@ import (
 
 	"gatehouse/cmd/gatehouse/internal/app"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/onnx/onnxtest"
 )
 
 const (
@@ -70,7 +72,12 @@ func publicDir() (string, error) {
 
 func prepare(dir string) error {
 	binary, passport = filepath.Join(dir, "gatehouse"), filepath.Join(dir, "passport.png")
-	if err := build(binary, ""); err != nil {
+	cache, err := enginetest.Inferences()
+	if err != nil {
+		return err
+	}
+	os.Setenv(onnxtest.Variable, string(cache))
+	if err := build(binary, "", "-tags", "inferencecache"); err != nil {
 		return err
 	}
 	// The dates on a specimen follow the calendar, and not every drawing is

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
+	"gatehouse/engine/onnx/onnxtest"
 	"gatehouse/engine/pack"
 )
 
@@ -27,25 +28,35 @@ func Asset(t testing.TB, name string) []byte {
 
 // ReadAsset is like Asset, but returns the error.
 func ReadAsset(name string) ([]byte, error) {
-	dir, err := os.Getwd()
+	dir, err := buildDir()
 	if err != nil {
 		return nil, err
 	}
-	for {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			break
-		}
-		if parent := filepath.Dir(dir); parent != dir {
-			dir = parent
-			continue
-		}
-		return nil, errors.New("no go.mod above the test")
-	}
-	b, err := os.ReadFile(filepath.Join(dir, "build", "assets", name))
+	b, err := os.ReadFile(filepath.Join(dir, "assets", name))
 	if err != nil {
 		return nil, fmt.Errorf("%w; run make assets", err)
 	}
 	return b, nil
+}
+
+// buildDir returns the folder build of the checkout that holds the working directory.
+func buildDir() (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return filepath.Join(dir, "build"), nil
+		}
+	}
+	return "", errors.New("no go.mod above the test")
+}
+
+// Inferences returns the cache that all tests of the checkout share.
+func Inferences() (onnxtest.Cache, error) {
+	dir, err := buildDir()
+	return onnxtest.Cache(filepath.Join(dir, "inferences")), err
 }
 
 // Runtime returns the configuration of the built runtime.
@@ -63,6 +74,17 @@ func Runtime(t testing.TB) onnx.Config {
 func Config(t testing.TB) engine.Config {
 	t.Helper()
 	return engine.Config{Runtime: Runtime(t), Pack: Pack(t), Decoders: ReadAsset}
+}
+
+// CachedConfig is like Config, but the engine computes only what no test has computed before. It is for tests outside
+// the engine, which need a model's result but not its running.
+func CachedConfig(t testing.TB) engine.Config {
+	t.Helper()
+	c := Config(t)
+	cache, err := Inferences()
+	must(t, err)
+	c.Runtime.Cache = cache
+	return c
 }
 
 // Pack opens the default pack.
@@ -96,25 +118,37 @@ func Open(t testing.TB) *engine.Engine {
 	return e
 }
 
-var shared struct {
+// processEngine is an engine that lives as long as the process.
+type processEngine struct {
 	sync.Mutex
 	engine *engine.Engine
 }
+
+func (p *processEngine) get(t testing.TB, config func(testing.TB) engine.Config) *engine.Engine {
+	t.Helper()
+	p.Lock()
+	defer p.Unlock()
+	if p.engine == nil {
+		e, err := engine.Open(config(t))
+		must(t, err)
+		p.engine = e
+	}
+	return p.engine
+}
+
+var shared, cached processEngine
 
 // Shared returns one engine for all tests of a process, so that its models are loaded only once.
 // A test that closes, changes or measures its engine must use Open.
 func Shared(t testing.TB) *engine.Engine {
 	t.Helper()
-	shared.Lock()
-	defer shared.Unlock()
-	if shared.engine == nil {
-		e, err := engine.Open(Config(t))
-		if err != nil {
-			t.Fatal(err)
-		}
-		shared.engine = e
-	}
-	return shared.engine
+	return shared.get(t, Config)
+}
+
+// Cached is like Shared, for an engine with CachedConfig.
+func Cached(t testing.TB) *engine.Engine {
+	t.Helper()
+	return cached.get(t, CachedConfig)
 }
 
 // Sweep returns how many cases a test should run that repeats one check for statistical breadth: sample

@@ -60,6 +60,9 @@ func (r *Runtime) acquireSession(p *pack.Pack, m *pack.Model, shapes []Shape) (_
 	if s == nil {
 		s = &sharedSession{Session: r.NewSession(m.Name, p.Bytes(m), m.Input.Name, m.Outputs, shapes...)}
 		s.samples = r.newSampler(m)
+		if r.cache != nil {
+			s.id = key
+		}
 		r.shared[key] = s
 	}
 	s.users++

@@ -48,6 +48,8 @@ type Config struct {
 	// DryRun is for devices that compute nothing, as in make gpu-check. Every model that has GPU shapes runs on
 	// them without being measured, and the CPU repeats each inference and supplies its results.
 	DryRun bool
+	// Cache is nil except in tests.
+	Cache Cache
 }
 
 // Runtime schedules inferences on CPU cores and GPUs. It is safe for concurrent use.
@@ -55,6 +57,7 @@ type Runtime struct {
 	workers *workerPool
 	onLost  func(device string, cause error)
 	dryRun  bool
+	cache   Cache
 
 	samples       func(pack.Task) ([]*picture.Picture, error)
 	skipPlacement bool
@@ -82,7 +85,7 @@ func Open(c Config) (*Runtime, error) {
 		count = runtime.GOMAXPROCS(0)
 	}
 	r := &Runtime{workers: &workerPool{count: count, shares: newFairShare(), now: time.Now}, onLost: c.Lost, shared: map[string]*sharedSession{}}
-	r.dryRun = c.DryRun
+	r.dryRun, r.cache = c.DryRun, c.Cache
 	r.samples, r.skipPlacement, r.onPlaced, r.now = c.Samples, c.SkipPlacement, c.Placed, c.Now
 	if r.now == nil {
 		r.now = time.Now

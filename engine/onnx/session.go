@@ -19,6 +19,7 @@ type Session struct {
 	model   []byte
 	input   string
 	outputs []string
+	id      string // names the model in the runtime's cache; empty if it is not cached
 
 	mu     sync.RWMutex // held for reading by runs, for writing by Close
 	once   sync.Once
@@ -50,7 +51,8 @@ func (r *Runtime) NewSession(name string, model []byte, input string, outputs []
 func (s *Session) Warm() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	if err := s.ensureLoaded(); err != nil {
+	// Reading metadata loads the model, unless a test's cache knows that it loads.
+	if _, err := s.metadata(""); err != nil {
 		return err
 	}
 	for _, c := range s.rt.gpus() {
@@ -123,6 +125,17 @@ func (s *Session) newORTSession() (*ort.DynamicAdvancedSession, error) {
 func (s *Session) Metadata(key string) (string, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	return s.metadata(key)
+}
+
+func (s *Session) metadata(key string) (string, error) {
+	if s.id == "" || s.closed {
+		return s.readMetadata(key)
+	}
+	return s.rt.cache.Metadata(s.id, key, func() (string, error) { return s.readMetadata(key) })
+}
+
+func (s *Session) readMetadata(key string) (string, error) {
 	if err := s.ensureLoaded(); err != nil {
 		return "", err
 	}
@@ -192,6 +205,24 @@ func (s *Session) runOnCPU(ctx context.Context, shape []int64, data []float32, u
 		return err
 	}
 	defer leave()
+	if s.id == "" {
+		return s.infer(ctx, shape, data, use)
+	}
+	outputs, err := s.rt.cache.Outputs(s.id, shape, data, func() (own []Output, err error) {
+		err = s.infer(ctx, shape, data, func(out []Output) error {
+			own = cloneOutputs(out)
+			return nil
+		})
+		return own, err
+	})
+	if err != nil {
+		return err
+	}
+	return use(outputs)
+}
+
+// infer runs the model with ONNX Runtime. The caller holds a worker.
+func (s *Session) infer(ctx context.Context, shape []int64, data []float32, use func([]Output) error) error {
 	if err := s.ensureLoaded(); err != nil {
 		return err
 	}

@@ -39,7 +39,7 @@ type sandbox struct {
 func newSandbox(t *testing.T) *sandbox {
 	const tenant = "ten_test"
 	c := kyctest.New(t)
-	s := &sandbox{Cluster: c, t: t, models: modelset.Fixed(enginetest.Shared(t)), caller: kyctest.Caller(tenant, "app"),
+	s := &sandbox{Cluster: c, t: t, models: modelset.Fixed(enginetest.Cached(t)), caller: kyctest.Caller(tenant, "app"),
 		session: c.Store.NewID(id.Session), subject: c.Store.NewID(id.Subject)}
 	s.good, s.bad = s.draw(specimen.Approved), s.draw("liveness.doubtful")
 	wrapped, err := c.Store.Keys.NewTenant(tenant)

@@ -13,7 +13,7 @@ import (
 )
 
 func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: decoded(t, photo(t, "obama")), Today: today,
 		Font: enginetest.Asset(t, "OCRB.otf")})
 	if err != nil {
@@ -39,7 +39,7 @@ func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
 }
 
 func TestPassportWithoutItsMRZIsRetaken(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	r := verified(t, v, measurement.Evidence{Document: jpeg(t, cut(passport(t).Picture, 0, 0, 1, 0.72)), Selfie: photo(t, "obama2")})
 	if len(r.Reasons) != 1 || r.Reasons[0].Code != "document.unread" || r.Reasons[0].Class != ruleset.Retake {
 		t.Errorf("%+v", r.Reasons)

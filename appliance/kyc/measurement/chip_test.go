@@ -56,7 +56,7 @@ func TestChipsThatProveNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	page, holder, nonce := passport(t), chipPortrait(t, "obama"), []byte("8 bytes!")
 	in := measurement.Evidence{Document: page.jpeg, Selfie: photo(t, "obama2"), Chip: issue(t, own, page.lines, holder), Nonce: nonce}
 	trust := measurement.Trust{CSCAs: chip.Anchors{CSCAs: []*chip.Certificate{own.CSCA, foreign.CSCA, revoked.CSCA}, CRLs: []*chip.CRL{crl}}}
@@ -128,7 +128,7 @@ func TestChipsThatProveNothing(t *testing.T) {
 
 func TestChipAndPicture(t *testing.T) {
 	issuer, page, holder := newIssuer(t, testissuer.Options{}), passport(t), chipPortrait(t, "obama")
-	strict := measurement.New(enginetest.Shared(t), rules(t), clock(today))
+	strict := measurement.New(enginetest.Cached(t), rules(t), clock(today))
 	v := strict.WithSpecimenWaiver()
 	in := measurement.Evidence{Document: page.jpeg, Selfie: photo(t, "obama2"), Chip: issue(t, issuer, page.lines, holder)}
 

@@ -13,7 +13,7 @@ import (
 )
 
 func TestGhostPortrait(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	holder, stranger := headOf(t, e, "obama"), headOf(t, e, "biden")
 	page := func(ghost *picture.Picture) *picture.Picture {

@@ -22,7 +22,7 @@ func rotated(p *picture.Picture, degrees float64) *picture.Picture {
 // An identity card has its portrait on the side without the MRZ. Another face in that picture must not replace it, although the
 // face detector then often misses the card's own portrait.
 func TestFaceBesideACard(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	stolen, face := draw(t, mrz.TD1, 12, headOf(t, e, "biden")), headOf(t, e, "obama")
 	frontFile, back := sides(t, stolen)
@@ -47,7 +47,7 @@ func TestFaceBesideACard(t *testing.T) {
 
 // The holder's own portrait is found upright, and belongs to the document, however that lies.
 func TestDocumentInAnyPosition(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	frontFile, backFile := sides(t, draw(t, mrz.TD1, 8, nil))
 	front, back, page := decoded(t, frontFile), decoded(t, backFile), passport(t).Picture
 	for name, in := range map[string]measurement.Evidence{

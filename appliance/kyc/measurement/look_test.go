@@ -14,7 +14,7 @@ import (
 
 // The upload check and the full verification refuse the same pictures, for the same reasons.
 func TestLookIsAsAVerification(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	obama, biden := decoded(t, photo(t, "obama2")), decoded(t, photo(t, "biden"))
 	refused, accepted := 0, 0
 	for name, selfie := range map[string]*picture.Picture{
@@ -52,7 +52,7 @@ func TestLookIsAsAVerification(t *testing.T) {
 
 // The defective side is named if it is known.
 func TestSideAtFault(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	front, back := sides(t, draw(t, mrz.TD1, 7, nil))
 	blurred := func(b []byte) []byte {
 		p := decoded(t, b)

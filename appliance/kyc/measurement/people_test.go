@@ -40,7 +40,7 @@ func above(a, b *picture.Picture) *picture.Picture {
 
 // Two people's documents are never treated as one, whatever their layout and whoever is in the selfie.
 func TestTwoDocuments(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	one, other := draw(t, mrz.TD3, 10, headOf(t, e, "obama")).Picture, draw(t, mrz.TD3, 9, headOf(t, e, "biden")).Picture
 	for name, scan := range map[string]*picture.Picture{
@@ -64,7 +64,7 @@ func TestTwoDocuments(t *testing.T) {
 
 // The two sides of a card are taken the right way round, and only together.
 func TestSidesOfACard(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	card := draw(t, mrz.TD1, 8, nil)
 	front, back := sides(t, card)
 	_, another := sides(t, draw(t, mrz.TD1, 11, nil))
@@ -89,7 +89,7 @@ func TestSidesOfACard(t *testing.T) {
 
 // Motion blur leads to a retake, never to an attack or a mismatch.
 func TestShaken(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	for _, who := range []string{"obama2", "obama3"} {
 		p := scaled(decoded(t, photo(t, who)), 700)
 		for _, far := range []int{8, 16, 32, 48} { // of 57 and 89 pixels between the eyes
@@ -145,7 +145,7 @@ func altered(p *picture.Picture) map[string]*picture.Picture {
 
 // The document's portrait is never accepted as a selfie, however it was altered.
 func TestCopies(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	page := passport(t)
 	photographed := photograph(t, page.Picture, 1)

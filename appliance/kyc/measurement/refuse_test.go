@@ -17,7 +17,7 @@ import (
 
 // Nothing but the person with the document is accepted.
 func TestNotAccepted(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	doc, obama2, biden := passport(t), photo(t, "obama2"), decoded(t, photo(t, "biden"))
 	black := jpeg(t, picture.New(640, 480))
 	text := jpeg(t, cut(doc.Picture, 0.45, 0, 1, 0.75))
@@ -75,7 +75,7 @@ func TestNotAccepted(t *testing.T) {
 }
 
 func TestExpired(t *testing.T) {
-	e, in := enginetest.Shared(t), measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}
+	e, in := enginetest.Cached(t), measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}
 	r := verified(t, measurement.New(e, rules(t), clock(today.AddDate(20, 0, 0))).WithSpecimenWaiver(), in)
 	if got := reasons(r); r.Decision != ruleset.Rejected || !slices.Equal(got, []string{ruleset.Unexpired}) {
 		t.Errorf("in twenty years: %s because of %v", r.Decision, got)
@@ -94,7 +94,7 @@ func TestExpired(t *testing.T) {
 
 // The error names the unreadable picture.
 func TestUnreadable(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	doc, selfie, broken := passport(t).jpeg, photo(t, "obama2"), photo(t, "obama")[:20000]
 	for _, c := range []struct {
 		name  string
@@ -125,7 +125,7 @@ func TestUnreadable(t *testing.T) {
 
 // Also where both sides fail, whichever comes first.
 func TestBothUnreadable(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	rounds := 20000
 	if testing.Short() {
 		rounds = 5000

@@ -38,7 +38,7 @@ func codeList(r *measurement.Result) (all []string) {
 
 // The portrait must lie within the card's outline, and a card may then lie at any angle.
 func TestCardOnATable(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	face := headOf(t, e, "obama")
 	own, ownBack := drawWith(t, specimen.Options{Format: mrz.TD1, Seed: 8, Portrait: face}).Sides()
@@ -88,7 +88,7 @@ func blot(p *picture.Picture, x, y, radius float64, colour [3]float64) *picture.
 // Glare or a finger on a printed field asks for another picture. It neither passes nor counts as a forgery, and does not excuse a
 // forged field that can be read.
 func TestObstructedField(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	o := specimen.Options{Format: mrz.TD3, Seed: 7, Portrait: decoded(t, photo(t, "obama"))}
 	dimmed := func(p *picture.Picture) *picture.Picture { // A camera leaves room for reflections.

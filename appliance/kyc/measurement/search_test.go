@@ -22,7 +22,7 @@ func nobody() *measurement.SearchResult {
 
 // The search result is part of the decision, which is made again if the result changes.
 func TestDecideWithSearchResult(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	run := started(t, v, measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")})
 	asked, _ := run.Template()
 	run.RecordSearch(time.Millisecond)
@@ -129,7 +129,7 @@ func TestDecideWithSearchResult(t *testing.T) {
 
 // Without a face there is no search, and without a gallery there is no search result.
 func TestNothingToAskFor(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	in := measurement.Evidence{Document: passport(t).jpeg, Selfie: jpeg(t, picture.New(64, 64))}
 	run := started(t, v, in)
 	_, asked := run.Template()
@@ -151,7 +151,7 @@ func TestNothingToAskFor(t *testing.T) {
 
 // A run is stopped if the gallery fails. It must free its place for the next one.
 func TestStoppedRunsFreeTheirPlaces(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	in := measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}
 	for range e.Workers() + 3 {

@@ -14,7 +14,7 @@ import (
 // Signals and reasons are kept when the evidence is gone: nothing of the
 // document is in them. The template is in no report at all.
 func TestSignalsCarryNoPersonalData(t *testing.T) {
-	e, in := enginetest.Shared(t), measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}
+	e, in := enginetest.Cached(t), measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}
 	r := verified(t, measurement.New(e, rules(t), clock(today.AddDate(20, 0, 0))).WithSpecimenWaiver(), in)
 	kept, err := json.Marshal([]any{r.Signals, r.Reasons})
 	if err != nil {
@@ -41,7 +41,7 @@ func TestSignalsCarryNoPersonalData(t *testing.T) {
 
 // Rules can refer to every signal that a verification produces.
 func TestRulesKnowAllSignals(t *testing.T) {
-	r := verified(t, measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver(),
+	r := verified(t, measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver(),
 		measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2"), Frames: [][]byte{photo(t, "obama")}})
 	for _, s := range r.Signals {
 		document := fmt.Sprintf(`{"format":1,"name":"n","version":"1","rules":[{"id":"r","when":"failed('%s')","outcome":"review","reason":"c",`+

@@ -147,7 +147,7 @@ func reasons(r *measurement.Result) []string {
 }
 
 func TestSamePersonIsAccepted(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	r := verified(t, measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver(),
 		measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")})
 	if r.Decision != ruleset.Accepted || len(r.Reasons) != 0 || r.Reasons == nil {
@@ -229,7 +229,7 @@ func timeless(r *measurement.Result) *measurement.Result {
 }
 
 func TestFrames(t *testing.T) {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	live := func(name string) float64 {
 		p := decoded(t, photo(t, name))
@@ -262,7 +262,7 @@ func TestFrames(t *testing.T) {
 }
 
 func TestBackCarriesTheMRZ(t *testing.T) {
-	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	front, back := passport(t), draw(t, mrz.TD1, 8, nil)
 	upper, lower := sides(t, back)
 	in := measurement.Evidence{Document: upper, Selfie: photo(t, "obama2")}

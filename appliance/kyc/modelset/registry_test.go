@@ -34,7 +34,7 @@ import (
 func configure(t *testing.T) (*kyctest.Cluster, modelset.Config) {
 	t.Helper()
 	c := kyctest.New(t)
-	return c, modelset.Config{State: c.Store.State, Engine: enginetest.Shared(t), Builtin: enginetest.Packs(t),
+	return c, modelset.Config{State: c.Store.State, Engine: enginetest.Cached(t), Builtin: enginetest.Packs(t),
 		Dir: filepath.Join(c.Dir, "models"), Blobs: c.Store.Blobs, Copies: c.Store.Copies.(*replica.Replica), Assets: enginetest.ReadAsset,
 		HasSpace: func(uint64) bool { return true },
 		Memory:   func() uint64 { return 1 << 30 }, Faces: func() int { return 0 }, OnChange: func(context.Context, []*modelset.Pack) {}, Log: c.Store.Log}

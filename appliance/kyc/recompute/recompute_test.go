@@ -46,7 +46,7 @@ func must[T any](v T, err error) T {
 }
 
 func newBank(t testing.TB) *bank {
-	e := enginetest.Shared(t)
+	e := enginetest.Cached(t)
 	set := modelset.Fixed(e)
 	set.Other = modelset.Fixed(enginetest.SecondSpace(t, e)).Active
 	set.Other.Ref.Name, set.Row.Other = "second", set.Other.Ref

@@ -26,7 +26,7 @@ func TestRectified(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s, session := New(Config{Store: cluster.Store, Engine: enginetest.Shared(t)}), cluster.Store.NewID(id.Session)
+	s, session := New(Config{Store: cluster.Store, Engine: enginetest.Cached(t)}), cluster.Store.NewID(id.Session)
 	key := cluster.CreateSession(cluster.Store.NewID(id.Subject), session)
 	outline := &document.Outline{{60, 90}, {350, 60}, {370, 280}, {40, 250}}
 	var file bytes.Buffer

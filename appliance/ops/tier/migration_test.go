@@ -14,7 +14,7 @@ import (
 )
 
 func TestModelMigrationReadsTheTier(t *testing.T) {
-	w, dir, engine := newWorld(t), t.TempDir(), enginetest.Shared(t)
+	w, dir, engine := newWorld(t), t.TempDir(), enginetest.Cached(t)
 	set := modelset.Fixed(engine)
 	set.Other = modelset.Fixed(enginetest.SecondSpace(t, engine)).Active
 	set.Other.Ref.Name, set.Row.Other = "second", set.Other.Ref

@@ -45,7 +45,7 @@ func syntheticPictures(people, dimension int) []embedded {
 
 // draftEngine returns an engine whose pack is a draft. Its models never run.
 func draftEngine(t *testing.T, dimension int) *engine.Engine {
-	shared := enginetest.Shared(t)
+	shared := enginetest.Cached(t)
 	p := *shared.Pack()
 	p.Calibration.Match, p.Models = pack.MatchCalibration{}, nil
 	for _, m := range shared.Pack().Models {
@@ -119,7 +119,7 @@ func TestUnusableAndIdenticalFilesAreListed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	all, err := embedAll(t.Context(), set, []*engine.Engine{enginetest.Shared(t)}, func(int, int) {})
+	all, err := embedAll(t.Context(), set, []*engine.Engine{enginetest.Cached(t)}, func(int, int) {})
 	if err != nil {
 		t.Fatal(err)
 	}

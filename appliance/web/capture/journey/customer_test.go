@@ -35,7 +35,7 @@ type customer struct {
 
 func newHead(t *testing.T) *head.Head {
 	t.Helper()
-	h, err := head.New(t.Context(), enginetest.Shared(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
+	h, err := head.New(t.Context(), enginetest.Cached(t).Faces, appliancetest.Portrait(t, "samples/obama.jpg"), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

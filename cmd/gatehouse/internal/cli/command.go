@@ -6,6 +6,8 @@ import (
 	"flag"
 	"io"
 	"io/fs"
+
+	"gatehouse/engine/onnx"
 )
 
 // Exit codes. The manual's table is generated from their comments.
@@ -53,6 +55,8 @@ type Build struct {
 	ReleaseKeys string
 	// Manual holds the pages and the site of the release's manual. It is nil if the program was built without them.
 	Manual fs.FS
+	// Inferences is nil except in the build that tests run.
+	Inferences onnx.Cache
 }
 
 // CommonFlags holds the flags shared by all commands, by online commands and by model commands.

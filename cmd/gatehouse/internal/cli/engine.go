@@ -125,7 +125,7 @@ func withRemedy(err error, remedy string) error {
 }
 
 func (c *Call) loadRuntimeConfig() (onnx.Config, error) {
-	cfg := onnx.Config{Workers: c.Workers}
+	cfg := onnx.Config{Workers: c.Workers, Cache: c.Build.Inferences}
 	for _, l := range []struct {
 		asset gatehouse.Asset
 		name  string
