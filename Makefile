@@ -1,13 +1,15 @@
 # make run      build everything, start a demo node with a few cases and print its sign-in link
 # make install  install the program, its man pages and shell completion under PREFIX
 # make cluster  start three nodes on this machine and kill the leader
-# make test     run everything that CI runs
+# make test     test every feature; make test-full runs the rest of what CI runs
 # make quick    lint and test only what changed
 # make field    install, upgrade and use the packages on bare servers (needs root)
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := gatehouse
 export CGO_ENABLED := 1
+# The program, the tools and the tests share their compiled packages only if their flags are the same.
+export GOFLAGS     := $(sort $(shell go env GOFLAGS) -trimpath)
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
@@ -15,41 +17,43 @@ FUZZTIME    := 1m
 FUZZED      := ./...
 # The random seed for 'make chaos'. It differs on every run.
 SEED        := $(shell date +%s)
-# The number of packages tested in parallel. It exceeds the number of cores because
+# The number of packages, and of tests in each, that run at once. It exceeds the number of cores because
 # the cluster tests mostly wait.
 ATONCE       = $(shell echo $$(( $$(nproc) + 1 )))
 # The test timeout per package. The slowest takes five minutes on two idle cores,
 # and several times that on a busy machine.
 HANGS       := 40m
+# More flags for go test, such as -shuffle=on or -count=1.
+TESTFLAGS   :=
+GOTEST       = go test -vet=off -timeout $(HANGS) -p $(ATONCE) -parallel $(ATONCE) $(TESTFLAGS)
 # The slowest packages start first, so that no core is idle at the end.
-LONGEST     := ./cmd/gatehouse ./appliance
-# The upgrade tests build other releases, which takes minutes, and they rarely fail.
-# Only 'make chaos' runs them.
-RELEASES    := ^(TestMixedReleases|TestEverythingBesideTheRelease|TestUpgradeFromVersion1|TestUpgradeFromTheRelease|TestStagingIsCutOff|TestStuckCluster)$$
-SOURCES      = $(shell find . -name '*.go' -not -name '*_test.go' -not -path './build/*') $(wildcard engine/picture/*.[ch] engine/picture/sandbox/*.[ch] engine/document/*.[ch] engine/onnx/*.[ch]) \
-               appliance/api/openapi.yaml appliance/api/api.html $(wildcard appliance/kyc/ruleset/*.json) appliance/api/released/openapi.json $(wildcard appliance/kyc/ruleset/customer/*.json) appliance/ops/auditlog/report/report.html ui/printable/style.css appliance/diagnostics/loadtest/page.html \
-               $(wildcard engine/document/layout/builtin/*.yaml) engine/document/layout/countries.txt go.mod go.sum
+LONGEST     := ./cmd/gatehouse ./appliance ./appliance/web/console ./cluster
+# The tests of these programs belong to 'make test-full' as a whole.
+TOOLS       := ./cmd/eval/... ./cmd/chaos/...
+packages     = $(patsubst gatehouse%,.%,$(shell go list $1))
+PRODUCT      = $(LONGEST) $(filter-out $(LONGEST) $(call packages,$(TOOLS)),$(call packages,./...))
 
-# The race detector runs on every package except ALONE, which have no concurrency.
+# The race detector runs on every library except ALONE, which have no concurrency.
 # The SLOW ones take minutes with it, so they are left to 'make chaos'. The journeys cannot keep real time with it.
-ALONE       := gatehouse/engine/specimen gatehouse/engine/specimen/forgery gatehouse/engine/document gatehouse/store/audit gatehouse/store/audit/index
-SLOW        := gatehouse/appliance gatehouse/appliance/web/rest gatehouse/appliance/web/console gatehouse/appliance/ops/keyrotation gatehouse/appliance/kyc/facesearch gatehouse/appliance/kyc/measurement gatehouse/cluster \
-               gatehouse/engine gatehouse/engine/face gatehouse/engine/picture gatehouse/store/state gatehouse/store/audit/segment
-RACED        = $(filter-out $(ALONE) $(SLOW) gatehouse/appliance/web/capture/journey,$(shell go list ./engine/... ./store/... ./cluster/... ./appliance/...))
+ALONE       := ./engine/specimen ./engine/specimen/forgery ./engine/document ./store/audit ./store/audit/index
+SLOW        := ./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation ./appliance/kyc/measurement \
+               ./engine ./engine/face ./engine/picture ./store/audit/segment
+RACED        = $(filter-out $(ALONE) $(SLOW) ./appliance/web/capture/journey,$(filter ./engine% ./store% ./cluster% ./appliance%,$(PRODUCT)))
+# The race detector would make the loops over pixels in these packages take ten times as long. 'make chaos' pays that.
+PIXELS      := gatehouse/engine/picture gatehouse/engine/recapture gatehouse/engine/specimen/... image/... golang.org/x/image/...
 
 OAPI        := github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2
 ESBUILD     := github.com/evanw/esbuild/cmd/esbuild@v0.28.2
 NFPM        := github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.48.0
 
-.PHONY: run cluster test quick deps assets generate lint fuzz eval eval-zones eval-clients eval-screening bench bench-console bench-gallery bench-audit bench-cluster bench-scale chaos field clean
-
-MANUAL      := cmd/gatehouse/internal/manual/archive/built/manual.zip
+.PHONY: gatehouse run cluster test test-full test-times quick deps assets generate lint fuzz eval eval-zones eval-clients eval-screening bench bench-console bench-gallery bench-audit bench-cluster bench-scale chaos field clean
 
 run: gatehouse
 	@sh cmd/run.sh
 
-gatehouse: $(SOURCES) assets.lock $(wildcard ui/page/*.html ui/console.* ui/mark.svg ui/document/document.* ui/capture/*.css ui/capture/*.js ui/capture/page/* ui/capture/language/*) build/assets/sums.json $(MANUAL) | deps assets
-	go build -trimpath -ldflags='-s -w' -o $@ ./cmd/gatehouse
+# Go knows what the program is made of, and links it only if any of that has changed.
+gatehouse: assets manual
+	go build -ldflags='-s -w' -o $@ ./cmd/gatehouse
 	@./$@ version
 
 PREFIX ?= /usr/local
@@ -59,20 +63,12 @@ install: gatehouse
 	install -D -m 755 gatehouse '$(DESTDIR)$(PREFIX)/bin/gatehouse'
 	sh installer/package/share.sh ./gatehouse '$(DESTDIR)$(PREFIX)/share'
 
-# The empty recipe makes Make check this file again after 'assets', because it changes
-# with the model pack.
-build/assets/sums.json: assets
-	@:
-
 # Renders the manual and the browser verifier into the archive that the program embeds. A broken
 # link does not stop the build; 'make test' fails on it.
 .PHONY: manual
 manual:
 	@mkdir -p build && go run ./cmd/generate/verifier $(VERSION:%=-version %) build/verifier.html
 	@go run ./cmd/generate/manual -lax $(VERSION:%=-version %) -verifier build/verifier.html
-
-$(MANUAL): manual
-	@:
 
 # 'make release' writes to RELEASE: the program (for glibc 2.28 or later), a .deb, an .rpm,
 # the list of components and licences, and a bundle of them all. KEYS is the file of release
@@ -137,13 +133,27 @@ deps:
 assets: deps
 	@go run ./cmd/assets
 
-test: deps assets lint gatehouse
+# Tests mark themselves with store/testtier. What they have cached is of no use after a day, because
+# specimens follow the calendar.
+test: assets manual
 	@sh cmd/deps.sh test
-	go test -count 1 ./store/backup/s3test # builds the S3 server once, for all packages that use it
-	go test -timeout $(HANGS) -p $(ATONCE) -skip '$(RELEASES)' $(LONGEST) ./...
-	go test -timeout $(HANGS) -p $(ATONCE) -race -short $(RACED)
+	@[ ! -d build/inferences ] || find build/inferences -type f -mtime +0 -delete
+	@$(GOTEST) -json -short $(PRODUCT) | go run ./cmd/tests report build/test.json
 
-# Lints and tests what changed. cmd/quick.skip lists the tests that are left to 'make test'.
+# Runs what 'make test' leaves out: the lints, the marked tests, the tools' tests and the race detector.
+test-full: lint gatehouse
+	@sh cmd/deps.sh test
+	@marked=$$(go run ./cmd/tests full $(PRODUCT)); { failed=0; \
+		$(GOTEST) -json $$marked || failed=1; \
+		$(GOTEST) -json $(TOOLS) || failed=1; \
+		$(GOTEST) -json -short -race $(PIXELS:%=-gcflags=%=-race=false) $(RACED) || failed=1; \
+		exit $$failed; } | go run ./cmd/tests report build/test-full.json
+
+# Prints the slowest packages and tests of the last 'make test', or of RUN=test-full.
+test-times:
+	@go run ./cmd/tests times build/$(or $(RUN),test).json
+
+# Lints the packages that changed, and runs their part of 'make test'.
 quick: assets
 	@STATICCHECK=$(STATICCHECK) sh cmd/quick.sh
 
@@ -243,7 +253,7 @@ bench-console: gatehouse
 # Compares the 1:N search with FAISS, hnswlib, usearch and coder/hnsw, at 100,000 and
 # 1,000,000 faces.
 bench-gallery: gatehouse
-	cd cmd/eval/peers && go build -trimpath -buildvcs=false -o ../../../build/bench/hnswpeer ./hnsw
+	cd cmd/eval/peers && go build -buildvcs=false -o ../../../build/bench/hnswpeer ./hnsw
 	go run ./cmd/eval gallery $(PERFORMANCE)
 	go run ./cmd/eval graph $(PERFORMANCE)
 
@@ -319,24 +329,24 @@ chaos-generator:
 chaos-backup: assets
 	go test -timeout 2h -count 1 -v -run '^TestVerifiedBackupRestores$$' ./appliance -backup-seed $(SEED) -backup-seeds 6 -backup-rounds 2
 
-# Runs all cases of the tests that 'make test' only samples (enginetest.Sweep).
+# Runs all cases of the tests that CI only samples (testtier.Sweep).
 chaos-sweeps: assets
-	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run '^(TestReadsHundredSpecimens|TestCutOffOnTheRight|TestTwoHundredEngines|TestManyVerifications|TestVerificationsLeakNothing|TestCopies|TestHiddenCharacters|TestUpsideDown)$$' ./engine ./engine/document ./appliance/kyc/measurement
-	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -run TestPageAgreesWithCommand ./cmd/gatehouse/internal/audit
+	GATEHOUSE_TEST_TIER=chaos go test -timeout $(HANGS) -run '^(TestReadsHundredSpecimens|TestCutOffOnTheRight|TestTwoHundredEngines|TestManyVerifications|TestVerificationsLeakNothing|TestCopies|TestHiddenCharacters|TestUpsideDown)$$' ./engine ./engine/document ./appliance/kyc/measurement
+	GATEHOUSE_TEST_TIER=chaos go test -timeout $(HANGS) -run TestPageAgreesWithCommand ./cmd/gatehouse/internal/audit
 
 # Takes a simulated customer through the capture page in Chromium and Firefox, at desktop and phone
 # size. The challenge must pass in real time, so the machine should be idle.
 chaos-journeys: assets
 	@sh cmd/deps.sh test
-	GATEHOUSE_TEST_SWEEP=full go test -timeout $(HANGS) -count 1 -v ./appliance/web/capture/journey
+	GATEHOUSE_TEST_TIER=chaos go test -timeout $(HANGS) -count 1 -v ./appliance/web/capture/journey
 
 chaos-races: assets
 	@sh cmd/deps.sh test
-	go test -timeout $(HANGS) -p $(ATONCE) -race -short $(SLOW)
+	$(GOTEST) -race -short $(SLOW)
 
-# Upgrades and rollbacks between releases.
-chaos-releases: assets
-	go test -timeout $(HANGS) -run '$(RELEASES)' ./cmd/gatehouse
+# Upgrades and rollbacks between releases. They build other releases, which takes minutes.
+chaos-releases: assets manual
+	GATEHOUSE_TEST_TIER=chaos $(GOTEST) -short ./cmd/gatehouse
 
 # Kills a node 200 times at random moments, then injects faults into three nodes (needs root).
 chaos-faults: gatehouse
@@ -349,4 +359,4 @@ chaos-standby: gatehouse
 	go run ./cmd/chaos standby --doc docs/reference/measurements.md
 
 clean:
-	rm -rf build gatehouse $(MANUAL)
+	rm -rf build gatehouse cmd/gatehouse/internal/manual/archive/built/manual.zip

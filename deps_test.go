@@ -44,6 +44,7 @@ var mayImport = map[string][]string{
 	"ui/chromium/tabtest": {"ui", "store"},
 
 	"cmd/gatehouse": {"", "appliance", "installer", "engine", "store"},
+	"cmd/tests":     {},
 	"cmd/assets":    {"engine"},                                                                // writes the packs that the engine reads
 	"cmd/release":   {"", "installer"},                                                         // builds the release bundles
 	"cmd/verifier":  {"appliance/ops/auditlog/auditor", "store/audit"},                         // the audit verifier as WebAssembly
@@ -54,7 +55,7 @@ var mayImport = map[string][]string{
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
 var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest", "store/earlier",
-	"store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testwait", "appliance/kyc/kyctest", "ui/chromium/tabtest",
+	"store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testtier", "store/testwait", "appliance/kyc/kyctest", "ui/chromium/tabtest",
 	"appliance/base/egress/egresstest", "appliance/web/capture/journey"}
 
 type listedPackage struct {

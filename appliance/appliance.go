@@ -130,6 +130,8 @@ type Config struct {
 	// ProviderNetworks are the networks in which a tenant's identity provider may be (default: private
 	// networks).
 	ProviderNetworks egress.Networks
+	// RaftSlack multiplies the times after which a leader counts as lost. Only tests set it, which share their cores.
+	RaftSlack int
 	// EgressDialer connects to webhooks, connectors and identity providers. Only tests set it.
 	EgressDialer egress.Dialer
 	Log          *slog.Logger

@@ -56,6 +56,7 @@ func verdict(t *testing.T, c *appliancetest.Client, request string, document []b
 }
 
 func TestIsItTheApplicantsDocument(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	born := time.Date(1974, 8, 12, 0, 0, 0, 0, time.UTC)
 	passport := passportOf(t, "MÜLLER", "HANS PETER", born)
@@ -140,6 +141,7 @@ func TestIsItTheApplicantsDocument(t *testing.T) {
 
 // A test tenant goes through each outcome of the document's checks.
 func TestDocumentChecksInATestTenant(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	for name, rule := range map[string]string{
 		"document.print": "document.print.failed", "document.unconfirmed": "document.print.confirmed.failed",

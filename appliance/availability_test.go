@@ -11,6 +11,7 @@ import (
 
 // The time in which a node is stopped or sealed counts against the availability, and stays counted after a restart.
 func TestAvailabilityCountsStoppedAndSealedTime(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	measure := func() (a state.Availability) {
 		t.Helper()

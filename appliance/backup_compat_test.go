@@ -109,6 +109,7 @@ func (b *releasedBackup) continues(t *testing.T, n *appliancetest.Node) {
 }
 
 func TestBackupOfTheRelease(t *testing.T) {
+	t.Parallel()
 	t.Run("verifies and restores", func(t *testing.T) {
 		b := unpackReleasedBackup(t)
 		if v, err := offline.VerifyBackup(t.Context(), b.from, t.TempDir(), time.Now()); err != nil || v.Index != 19 || v.Pictures != 3 {

@@ -46,6 +46,7 @@ var (
 //
 // The seed fixes the steps, but not how they interleave with the node's own work.
 func TestVerifiedBackupRestores(t *testing.T) {
+	t.Parallel()
 	for seed := *backupSeed; seed < *backupSeed+*backupSeeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := newBackupWorld(t, seed)

@@ -109,6 +109,7 @@ func inventory(t *testing.T, s offline.Source) map[string]string {
 }
 
 func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	op := n.Home.Key(t, access.Operator)
 	snapshot := filepath.Join(t.TempDir(), "snapshot")
@@ -145,6 +146,7 @@ func TestRolledBackNodeLeavesTheBackupAlone(t *testing.T) {
 }
 
 func TestTrialRestore(t *testing.T) {
+	t.Parallel()
 	var heard atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))
 	defer receiver.Close()
@@ -197,6 +199,7 @@ func TestTrialRestore(t *testing.T) {
 
 // A backup that cannot be written to is drilled and restored, and the cluster starts without one.
 func TestUnwritableBackup(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	session := n.Home.Key(t, access.Operator).Filled(t)
 	compliance := n.Home.Key(t, access.Compliance)
@@ -227,6 +230,7 @@ func TestUnwritableBackup(t *testing.T) {
 }
 
 func TestManageBackups(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	admin := n.Home.Admin
 	n.Home.Key(t, access.Operator).Filled(t)
@@ -302,6 +306,7 @@ func TestManageBackups(t *testing.T) {
 }
 
 func TestAcceptLossNamesTheLoss(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	n.now(t)
 	n.Home.Key(t, access.Operator).Create(t)
@@ -330,6 +335,7 @@ func TestAcceptLossNamesTheLoss(t *testing.T) {
 
 // Enabling needs the proof of every node that is up, and names the others.
 func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
+	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
 	first, other := c.Nodes[0], c.Nodes[1]
 	to := newSource(t)
@@ -353,6 +359,7 @@ func TestEveryNodeProvesThatItCanWrite(t *testing.T) {
 }
 
 func TestBackupFilesInheritPermissions(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(savesSoon))
 	to := newSource(t)
 	owner := os.Geteuid()
@@ -376,6 +383,7 @@ func TestBackupFilesInheritPermissions(t *testing.T) {
 }
 
 func TestBackupInVersionedBuckets(t *testing.T) {
+	t.Parallel()
 	server := s3test.Start(t)
 	server.CreateBucket(t, "bank", s3test.BucketOptions{LockDays: 1})
 	server.CreateBucket(t, "vault", s3test.BucketOptions{LockDays: 90})
@@ -402,6 +410,7 @@ func TestBackupInVersionedBuckets(t *testing.T) {
 
 // The two folders can be snapshots of different times. A single node's state does not name its key-ring.
 func TestKeysOlderThanTheData(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	op := n.Home.Key(t, access.Operator)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")

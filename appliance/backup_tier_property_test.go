@@ -84,6 +84,7 @@ func (w *backupWorld) loseTiered() {
 }
 
 func TestTierCredentialsSurviveKeyRotation(t *testing.T) {
+	t.Parallel()
 	store, w := s3test.Start(t), newBackupWorld(t, 1)
 	store.CreateBucket(t, "tier", s3test.BucketOptions{})
 	l := store.Location("tier/pictures", s3test.Pruner)

@@ -24,6 +24,7 @@ func (full) Close() error { return nil }
 
 // A GPU failure fails no verification, and is reported.
 func TestVerifiedWithoutTheCard(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{full{}} }))
 	p := appliancetest.Evidence(t)
 	op := n.Home.Key(t, access.Operator)

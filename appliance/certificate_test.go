@@ -15,6 +15,7 @@ import (
 )
 
 func TestCertificateAfterARestoreAndAMove(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t, appliancetest.Port())
 	op, office, platform := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance), n.Home.Key(t, access.Compliance, access.PlatformAdmin)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")
@@ -51,6 +52,7 @@ func TestCertificateAfterARestoreAndAMove(t *testing.T) {
 
 // The disks and the backup that a trial restore leaves behind are production's, and must not be offered for wiping.
 func TestCertificateOfACopy(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t, appliancetest.Port())
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	subject := op.Do(t, "GET", "/v1/sessions/"+op.Create(t), nil).Want(t, 200).Text(t, "subject")

@@ -67,6 +67,7 @@ func wantPresence(t *testing.T, c *appliancetest.Client, id string, document, se
 }
 
 func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
+	t.Parallel()
 	if enginetest.Pack(t).IsStarter() {
 		t.Skip("the starter pack's liveness model refuses the simulated customer")
 	}
@@ -99,6 +100,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 
 // The frame that the verification compares with the selfie must show the person who has performed the challenge.
 func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	n.Clock.Stop(t)
 	seat := func(sample string) *head.Customer {
@@ -138,6 +140,7 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 }
 
 func TestPresence(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	n.Clock.Stop(t)
 	home := n.TestTenant(t, "specimens")

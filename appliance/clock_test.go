@@ -23,6 +23,7 @@ func awaitClockAlarm(t *testing.T, n *appliancetest.Node, alarm string) {
 // A leader whose clock is set back keeps working. The audit log's time never goes back, and the log records both that the
 // clock is behind and that two nodes disagree.
 func TestClockThatIsSetBack(t *testing.T) {
+	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	n := c.Nodes[0]
 	c.Join(t, "b")

@@ -267,6 +267,7 @@ func only(operation string) []access.Route {
 }
 
 func TestNothingWithoutAgreement(t *testing.T) {
+	t.Parallel()
 	quorum := &fakeConsensus{}
 	h := hold(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.Agree(func(c proposal.Cluster) proposal.Cluster {
@@ -354,6 +355,7 @@ func (h *held) ready(t *testing.T) {
 
 // The setup code is not used up by a setup that is not in the log.
 func TestNoSetupWithoutAgreement(t *testing.T) {
+	t.Parallel()
 	quorum := &fakeConsensus{}
 	n := appliancetest.Open(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.Agree(func(c proposal.Cluster) proposal.Cluster {
@@ -375,6 +377,7 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 
 // A sealed node, and one whose disk has no byte left for the log.
 func TestNothingWithoutItsLeaf(t *testing.T) {
+	t.Parallel()
 	h := hold(t)
 	t.Run("sealed", func(t *testing.T) {
 		h.all.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)

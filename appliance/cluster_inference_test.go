@@ -16,6 +16,7 @@ import (
 
 // An inference node verifies, can be lost without stopping anything, and keeps its role in a recovery.
 func TestInferenceNode(t *testing.T) {
+	t.Parallel()
 	c := appliancetest.FoundCluster(t)
 	a, gpu := c.Nodes[0], c.JoinWith(t, "gpu", `{"no_vote":true}`)
 	op, home := a.Home.Key(t, access.Operator), a.Home

@@ -15,6 +15,7 @@ import (
 // When retention expires, pictures are deleted from all three disks, and the face from all galleries. The
 // decision is kept.
 func TestDataGoesFromEveryNode(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("three nodes with their models take a minute")
 	}

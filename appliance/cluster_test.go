@@ -27,6 +27,7 @@ import (
 // TestCluster checks a three-node cluster's guarantees to its clients. Each part but the last leaves all
 // three running and voting.
 func TestCluster(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("three nodes with their models take a minute")
 	}

@@ -16,6 +16,7 @@ import (
 
 // A connector counts once two people agree, decides through the rules, and cannot be removed into a pass.
 func TestAConnector(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	second, branch := r.home.NewKey(t, access.TenantAdmin), r.home.NewKey(t, access.Operator)
 	var answer, asked atomic.Value

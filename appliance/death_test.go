@@ -18,6 +18,7 @@ import (
 // A session that was running during three crashes fails with that reason. The others are decided at their
 // first attempt.
 func TestThreeDeaths(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("three restarts; jobs tests the order of work alone")
 	}
@@ -65,7 +66,8 @@ func TestThreeDeaths(t *testing.T) {
 
 // A session submitted before a shutdown is decided exactly once after the restart.
 func TestSubmittedSurvivesAStop(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	op := home.Key(t, access.Operator)
 	var all []string
@@ -110,6 +112,7 @@ func take(t *testing.T, in *appliance.Node, from, to string) {
 // A job that was only queued on lost nodes is not blamed, however many they were. A job that was running at a
 // crash is, wherever it has moved since.
 func TestLostNodes(t *testing.T) {
+	t.Parallel()
 	var in *appliance.Node
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))
 	op := n.Home.Key(t, access.Operator)
@@ -139,6 +142,7 @@ func TestLostNodes(t *testing.T) {
 
 // A job that crashes whole hosts, and so leaves no marker, is not reassigned for ever.
 func TestPoisonThatLeavesNoWord(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	id := elsewhere(t, n, in, "nod_0")
 	for i := range 100 {

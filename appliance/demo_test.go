@@ -14,6 +14,7 @@ import (
 )
 
 func TestDemoIsOnlyForDemos(t *testing.T) {
+	t.Parallel()
 	refused := func(c appliance.Config, want string) {
 		t.Helper()
 		n, err := appliance.New(c)

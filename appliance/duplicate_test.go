@@ -62,6 +62,7 @@ func duplicate(state string, rules []string) bool {
 
 // When one new face is verified concurrently under different names, one is first and all others find it.
 func TestTwoAtOnce(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	in.Jobs().Pause() // the test runs the jobs itself
 	rounds, together := 6, 3
@@ -104,6 +105,7 @@ func TestTwoAtOnce(t *testing.T) {
 // A face enrolled outside the tenant lock, after the last search, is found too: the state requires another
 // search.
 func TestSearchAgain(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	in.Jobs().Pause()
 	home := n.Tenant(t)
@@ -154,6 +156,7 @@ func decided(t *testing.T, op *appliancetest.Client) (string, []string) {
 
 // A sealed node has no gallery. Once unsealed, it finds earlier enrolments.
 func TestDuplicateAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	op := n.Home.Key(t, access.Operator, access.Reviewer)
 	if state, rules := decided(t, op); state != "approved" {
@@ -186,6 +189,7 @@ func TestDuplicateAfterTheSeal(t *testing.T) {
 
 // A restarted node finds earlier enrolments, both from the templates and from a snapshot.
 func TestDuplicateAfterAStart(t *testing.T) {
+	t.Parallel()
 	var in *appliance.Node // the running instance
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }))
 	op := n.Home.Key(t, access.Operator, access.Reviewer)

@@ -12,6 +12,7 @@ import (
 
 // Every address that a tenant can set passes the check of the networks. The node's dialer opens no connection.
 func TestTenantsReachOnlyAllowedNetworks(t *testing.T) {
+	t.Parallel()
 	network := egresstest.New()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.EgressDialer = network.Dialer() }))
 	admin := n.Home.Admin

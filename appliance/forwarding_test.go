@@ -14,6 +14,7 @@ import (
 
 // Events reach the sinks promptly, and the status reports their progress.
 func TestForwardingOfANode(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "siem.jsonl")
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Forward = []string{"file://" + file} }))
 	id := n.Home.Key(t, access.Operator).Create(t)

@@ -38,6 +38,7 @@ func copied(t *testing.T, from, to string) {
 
 // A node whose state is older than what it has signed must not serve.
 func TestOldCopyIsRefused(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	op, auditor := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Auditor)
 	op.Create(t)
@@ -79,7 +80,8 @@ func TestOldCopyIsRefused(t *testing.T) {
 
 // A stopped node's directory passes the check, also after an erasure.
 func TestCheck(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	op := home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -114,6 +116,7 @@ func present(t *testing.T, path string) bool {
 // A directory with data but no seal is refused, and the key file is untouched. An interrupted first start
 // begins again, and its leftovers are moved aside.
 func TestLostSeal(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)
 	id := op.Filled(t)

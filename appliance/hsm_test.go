@@ -52,6 +52,7 @@ func replaceKeyFile(t *testing.T, n *appliancetest.Node) {
 }
 
 func TestHSMUnsealsANode(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	n := backedUp(t, appliancetest.Config(func(c *appliance.Config) {
 		c.HSM, c.Renewals = token.Config, keyrotation.Schedule{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
@@ -149,6 +150,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 }
 
 func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	c := appliancetest.FoundCluster(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
 	first := c.Nodes[0]
@@ -206,6 +208,7 @@ func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
 }
 
 func TestStandbyWithAnHSM(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, appliancetest.Config(renewsSoon))
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)

@@ -61,6 +61,7 @@ func callerOf(home *appliancetest.Tenant, c *appliancetest.Client) access.Caller
 
 // A submitted session is decided even if the caller has disconnected.
 func TestSubmittedIsDecided(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	op := n.Home.Key(t, access.Operator)
 	c := callerOf(n.Home, op)
@@ -121,6 +122,7 @@ func TestSubmittedIsDecided(t *testing.T) {
 
 // Nothing is returned if the subject is erased between a read and its audit event.
 func TestErasedWhileItIsRead(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	op := n.Home.Key(t, access.Operator)
 	c := callerOf(n.Home, n.Home.Key(t, access.Reviewer))
@@ -193,6 +195,7 @@ func blobs(t *testing.T, n *appliancetest.Node) map[string]bool {
 
 // Pictures that are no longer needed are deleted at once, however many there are.
 func TestPicturesGoAtOnce(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	op := n.Home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -228,6 +231,7 @@ func TestPicturesGoAtOnce(t *testing.T) {
 
 // All due sessions expire together, even if they need more than one command.
 func TestManyExpireAtOnce(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	op := n.Home.Key(t, access.Operator)
 	const many = 300 // a tick does 256
@@ -245,6 +249,7 @@ func TestManyExpireAtOnce(t *testing.T) {
 
 // No request is stored as a guessable hash.
 func TestRequestsCannotBeGuessed(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -302,6 +307,7 @@ func TestRequestsCannotBeGuessed(t *testing.T) {
 
 // A timeout between nodes is not reported as the caller's fault.
 func TestSlowInside(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.Agree(func(c proposal.Cluster) proposal.Cluster {
 			return proposing(func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {

@@ -26,6 +26,7 @@ func verifiedAs(t *testing.T, home *appliancetest.Tenant, reference string, docu
 
 // If an earlier release stored two spellings of a reference as two subjects, a reviewer decides between them.
 func TestTwoPersonsWithOneReference(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	home := n.Tenant(t)
 	s, c := in.Records(), callerOf(home, home.Key(t, access.Operator))
@@ -63,6 +64,7 @@ func TestTwoPersonsWithOneReference(t *testing.T) {
 // Submitting somebody else's passport by mistake raises no suspicion: the right one is accepted under any
 // reference. A third document goes to review.
 func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
+	t.Parallel()
 	n, _ := inside(t)
 	p := appliancetest.Evidence(t)
 	stranger := appliancetest.Portrait(t, "samples/biden.jpg")

@@ -13,6 +13,7 @@ import (
 )
 
 func TestLicenceByOwnLayout(t *testing.T) {
+	t.Parallel()
 	today := time.Date(2026, 11, 24, 9, 0, 0, 0, time.UTC) // on another day, other dates would be printed and read
 	n := appliancetest.Start(t, func(n *appliancetest.Node) { n.Clock.Advance(time.Until(today)) })
 	c := n.Tenant(t).Key(t, access.Operator, access.Reviewer, access.TenantAdmin)

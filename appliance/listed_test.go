@@ -12,6 +12,7 @@ import (
 
 // A list that is activated between screening and the decision applies.
 func TestListedBeforeTheDecision(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	in.Jobs().Pause()
 	home := n.Tenant(t)

@@ -39,6 +39,7 @@ func (s *loadedPacks) Current() (set *modelset.Set, err error) {
 // A customer whose picture is gone is still found after a promotion, by the old model, and a decision that the
 // promotion overtakes is measured again. A node that lacks the old pack reports that it could not compare the customer.
 func TestDuplicateAcrossPromotion(t *testing.T) {
+	t.Parallel()
 	n, in := inside(t)
 	in.Jobs().Pause()
 	home, c := n.Home, in.KYCConfig()

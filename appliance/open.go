@@ -211,7 +211,7 @@ func (n *Node) openRaft(ctx context.Context) (err error) {
 		start = cluster.Join
 	}
 	n.raft, err = cluster.Open(ctx, cluster.Config{Dir: dir, Cluster: n.cluster, ID: n.proposer.Node, State: n.state, Log: n.Log, Port: n.port,
-		Address: n.Peer, OnAddress: n.directory.ObserveAddress, AppliedBy: n.memberAppliedIndex,
+		Address: n.Peer, OnAddress: n.directory.ObserveAddress, AppliedBy: n.memberAppliedIndex, Slack: n.RaftSlack,
 		Committed: n.metrics.ObserveCommit, Applied: n.onApplied, Replaced: n.onStateReplaced}, start)
 	n.proposer.Cluster = n.raft
 	return err

@@ -40,6 +40,7 @@ func ready(t *testing.T, c *appliancetest.Client, status int) map[string]bool {
 
 // On a full disk, new evidence is refused and everything else still works.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Reserve = 1 << 60 }))
 	op := n.Home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -55,7 +56,8 @@ func TestFullDisk(t *testing.T) {
 }
 
 func TestReady(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	for name, ok := range ready(t, n.Home.Key(t, access.Monitor), 200) {
 		if !ok {
 			t.Errorf("%s is not", name)
@@ -73,7 +75,8 @@ func TestReady(t *testing.T) {
 }
 
 func TestMetrics(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	op := n.Home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
 	id := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 200).Text(t, "id")
@@ -133,7 +136,8 @@ func TestMetrics(t *testing.T) {
 
 // An ordinary tenant's metrics do not change with other tenants' activity.
 func TestMetricsOfATenant(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	p := appliancetest.Evidence(t)
 	verify := func(of *appliancetest.Tenant) {
 		of.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie)).Want(t, 200)

@@ -23,6 +23,7 @@ func retryAfter(t *testing.T, a *appliancetest.Response) {
 
 // Work beyond the queue's capacity is refused, and accepted work completes.
 func TestFullQueue(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Queue = 2 }))
 	op := n.Home.Key(t, access.Operator)
 	many := 16
@@ -94,7 +95,8 @@ func TestFullQueue(t *testing.T) {
 }
 
 func TestRate(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	other := n.Tenant(t).Key(t, access.Operator)
 	n.Clock.Stop(t)
@@ -119,10 +121,11 @@ func TestRate(t *testing.T) {
 }
 
 func TestConcurrency(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("waits four seconds; api tests the meter alone")
 	}
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	id := op.Create(t)
 	const many = 300
@@ -157,7 +160,8 @@ func TestConcurrency(t *testing.T) {
 
 // Single capabilities are bounded too.
 func TestSingleCapabilities(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.Form(t, appliancetest.Part{Name: "a", Kind: "image/jpeg", Bytes: p.Selfie},

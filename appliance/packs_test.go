@@ -66,6 +66,7 @@ func blobFile(data, name string) string {
 }
 
 func TestPackReachesNodeThatWasDown(t *testing.T) {
+	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	first, away := c.Nodes[0], c.Nodes[2]
 	operator := first.Home.Key(t, access.Operator)
@@ -93,6 +94,7 @@ func TestPackReachesNodeThatWasDown(t *testing.T) {
 }
 
 func TestRestoreWithImportedPack(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	operator := n.Home.Key(t, access.Operator)
 	file := enginetest.NewBankPack(t).File(t)

@@ -22,6 +22,7 @@ func (idleGPU) Run(shape []int64, _ []float32) ([]onnx.Output, error) {
 }
 
 func TestPlacementIsLoggedAndInTheStatus(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{idleGPU{}} }))
 	status := string(n.Home.Admin.Do(t, "GET", "/v1/status", nil).Want(t, 200).Body)
 	for _, want := range []string{`"placements":[`, `"model":"face.detector"`, `"single_ms":`, `"wrong":true`, "differ from the CPU's"} {

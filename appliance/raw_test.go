@@ -53,7 +53,8 @@ func said(t *testing.T, c net.Conn) *appliancetest.Response {
 
 // The body does not match its headers.
 func TestBodyThatLies(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	op := home.Key(t, access.Operator)
 	picture := string(appliancetest.Evidence(t).Selfie)
@@ -111,7 +112,8 @@ func TestBodyThatLies(t *testing.T) {
 
 // Content-Length bounds the body. The excess is parsed as another, invalid request.
 func TestBodyLongerThanItsLength(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	id := op.Create(t)
 	conn := raw(t, n)
@@ -238,7 +240,8 @@ func slow(t *testing.T, n *appliancetest.Node, limit time.Duration, all map[stri
 // A client that is still sending misses a refusal if the stream is reset. So the node first drains enough for
 // a verification's two pictures, and more for an authenticated caller.
 func TestRefusalWaitsForTheBody(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	const pictures = 16 << 20 // maxAnonymousDrain
 	for _, c := range []struct {

@@ -21,6 +21,7 @@ import (
 
 // Destroying keys, after an erasure or on request, loses no other data.
 func TestKeysEnd(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
 		c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
 	}))

@@ -43,6 +43,7 @@ func (absentGPU) Load(onnx.NetworkSpec) (onnx.LoadedModel, error) {
 
 // Workers and devices change while verifications wait and run, until the node restarts.
 func TestResize(t *testing.T) {
+	t.Parallel()
 	var in *appliance.Node
 	host := &hostGPUs{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }),

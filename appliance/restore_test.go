@@ -106,6 +106,7 @@ func rename(t *testing.T, from, to string) {
 
 // A restore from the backup alone brings back everything except erased subjects.
 func TestRestore(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t, appliancetest.Port())
 	p := appliancetest.Evidence(t)
 	op, compliance := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
@@ -259,6 +260,7 @@ func (s *saved) goesBack(t *testing.T, then time.Time, living, erased *appliance
 
 // An impossible restore is refused and leaves nothing behind.
 func TestRestoreRefuses(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	n.Home.Key(t, access.Operator).Filled(t)
 	n.until(t)

@@ -16,6 +16,7 @@ import (
 // Five years after a customer's last activity, no response, gallery or file has their data. Subjects on hold
 // are kept.
 func TestDataGoesAtTheEndOfItsTime(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	home := n.Tenant(t)
 	one, other, p := home.Key(t, access.Operator, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor, access.Monitor), appliancetest.Evidence(t)

@@ -130,6 +130,7 @@ func (n *trialNode) dryRun(t *testing.T) rollout.TenantDryRun {
 
 // The newest pack agrees with the earlier one about a customer, the same face under another name, and an impostor.
 func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
+	t.Parallel()
 	n, pictures := startTrial(t, nil), appliancetest.Evidence(t)
 	if d := n.dryRun(t); len(d.Warnings) != 1 || !strings.Contains(d.Warnings[0], "no evidence") {
 		t.Errorf("%+v", d)
@@ -165,6 +166,7 @@ func (n *trialNode) wantRollback(t *testing.T, says string) {
 }
 
 func TestCanaryThatMatchesEverybody(t *testing.T) {
+	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.Match, m.Review = -1, -1 }), appliancetest.Evidence(t)
 	n.verify(t, pictures.Stranger)
 	n.enter(t, state.StepCanary)
@@ -176,6 +178,7 @@ func TestCanaryThatMatchesEverybody(t *testing.T) {
 }
 
 func TestActivePackStandsInForAFailingCanary(t *testing.T) {
+	t.Parallel()
 	n, pictures := startTrial(t, func(m *pack.MatchCalibration) { m.SafetyFactor = math.NaN() }), appliancetest.Evidence(t)
 	n.enter(t, state.StepCanary)
 	for _, want := range []string{"approved", "review", "review"} {

@@ -9,6 +9,7 @@ import (
 
 // An edit of a stopped node's settings shows in the audit log at its next start. A plain restart looks like no edit.
 func TestChangedSettingsShowInTheLog(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	n.Restart(t, nil)
 	n.Restart(t, func() { n.Change(func(c *appliance.Config) { c.AcceptSpecimens = !c.AcceptSpecimens }) })

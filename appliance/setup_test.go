@@ -12,6 +12,7 @@ import (
 )
 
 func TestSetup(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Open(t)
 	try := func(code string) *appliancetest.Response {
 		t.Helper()
@@ -49,6 +50,7 @@ func TestSetup(t *testing.T) {
 
 // Shares are entered one by one to unseal. A wrong one is reported and logged.
 func TestShares(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
 	var slot struct {
@@ -109,6 +111,7 @@ func TestShares(t *testing.T) {
 
 // A node that starts without its key file is sealed, and says so.
 func TestStartsSealed(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
 	var slot struct{ Shares []string }
@@ -128,6 +131,7 @@ func TestStartsSealed(t *testing.T) {
 
 // A missing key file is reported as a wrong secret, not as a node failure.
 func TestUnsealWithoutKeyFile(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
 	admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
@@ -154,6 +158,7 @@ func TestUnsealWithoutKeyFile(t *testing.T) {
 
 // A change to the seal's slots is audited beforehand, and its result afterwards.
 func TestSlotsAreInTheLog(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.Admin
 	add := func(path string) *appliancetest.Response {

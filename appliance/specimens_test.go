@@ -12,6 +12,7 @@ import (
 )
 
 func TestSpecimensNeedTheWaiver(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.AcceptSpecimens = false }))
 	passport := appliancetest.Evidence(t).Document
 	key := func(home *appliancetest.Tenant) *appliancetest.Client {

@@ -18,6 +18,7 @@ import (
 // One standby reaches only the folder of the keys. Its fence there keeps the other standby from being promoted, and
 // stops an old node that can verify it only after its HSM has unsealed it.
 func TestFenceInTheKeysFolderAlone(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))
 	own, _ := linked(t, n.from)
@@ -50,6 +51,7 @@ func TestFenceInTheKeysFolderAlone(t *testing.T) {
 
 // A node that crashes has acknowledged entries that are in its log, but not in its state's file.
 func TestLostWorkOfACrashedNode(t *testing.T) {
+	t.Parallel()
 	n := backedUp(t)
 	op, office := n.Home.Key(t, access.Operator), n.Home.Key(t, access.Compliance)
 	subject, after := subjectOf(t, op, op.Create(t)), n.in.Applied()

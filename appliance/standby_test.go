@@ -240,6 +240,7 @@ func losePicture(t *testing.T, n *saved, s *site) string {
 // The old site is cut off but keeps working, the standby takes over, and the old site stops when it is
 // reconnected. Then the same procedure leads back.
 func TestStandbyTakesOverAndHandsBack(t *testing.T) {
+	t.Parallel()
 	a := &saved{from: newSource(t)}
 	a.Node = appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(savesSoon), appliancetest.Opened(func(in *appliance.Node) { a.in = in }))
 	own, mounts := linked(t, a.from)
@@ -361,6 +362,7 @@ func TestStandbyTakesOverAndHandsBack(t *testing.T) {
 
 // An erasure reaches the standby's keys and pictures, and the certificate waits for that.
 func TestStandbyErases(t *testing.T) {
+	t.Parallel()
 	for name, options := range map[string][]appliancetest.Option{"single node": nil, "cluster": {appliancetest.Port()}} {
 		t.Run(name, func(t *testing.T) {
 			n, _ := withApprovers(t, append(options, appliancetest.Config(renewsSoon))...)
@@ -418,6 +420,7 @@ func TestStandbyErases(t *testing.T) {
 }
 
 func TestStandbySurvivesItsBackup(t *testing.T) {
+	t.Parallel()
 	n, people := withApprovers(t)
 	op := n.Home.Key(t, access.Operator)
 	own, mounts := linked(t, n.from)
@@ -496,6 +499,7 @@ func TestStandbySurvivesItsBackup(t *testing.T) {
 // A promotion that fails at its last step is completed by the next start. An old node that was down meanwhile
 // finds the fence before it serves.
 func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
+	t.Parallel()
 	n, people := withApprovers(t, appliancetest.Port())
 	session := n.Home.Key(t, access.Operator).Filled(t)
 	s := newSite(t, n)
@@ -547,6 +551,7 @@ func TestStandbyCompletesAnInterruptedPromotion(t *testing.T) {
 }
 
 func TestFenceStopsEveryNode(t *testing.T) {
+	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
 	n := &saved{Node: c.Nodes[0], in: c.Nodes[0].Appliance()}
 	people := []*appliancetest.Client{n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)}

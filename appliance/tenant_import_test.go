@@ -131,6 +131,7 @@ func losesAnswers(lost *atomic.Int32) appliancetest.Option {
 
 // A tenant moves to a younger cluster of two nodes, loses nothing, works there, and moves on to a third.
 func TestTenantMoves(t *testing.T) {
+	t.Parallel()
 	source := appliancetest.Start(t)
 	m := fillTenant(t, source)
 	file, at := exportOf(t, source, m.id), "/v1/tenant-imports/"+m.id

@@ -50,6 +50,7 @@ func (l *leafChecker) do(t *testing.T, c *appliancetest.Client, operation, path 
 
 // A tenant is suspended, exported and deleted. This is TestNothingWithoutAgreement for the routes that need a second tenant.
 func TestTenantRoutesNeedTheirLeaf(t *testing.T) {
+	t.Parallel()
 	l := &leafChecker{}
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) {
 		n.Agree(func(c proposal.Cluster) proposal.Cluster {

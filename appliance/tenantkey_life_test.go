@@ -37,6 +37,7 @@ func approveTenantRequest(t *testing.T, people [2]*appliancetest.Client, tenant 
 
 // The pictures of a locked tenant move to the tier. Once it is unlocked, it moves to a cluster without an HSM.
 func TestProtectedTenantMoves(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, withTenantKeys(token))
 	m, admin := fillTenant(t, n.Node), n.Home.Admin
@@ -76,6 +77,7 @@ func TestProtectedTenantMoves(t *testing.T) {
 
 // A standby takes over while a tenant is locked. The tenant comes back with its key, and can be deleted without it.
 func TestProtectedTenantFailsOverAndIsDeleted(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	old, people := withApprovers(t, withTenantKeys(token))
 	bank := old.Tenant(t)

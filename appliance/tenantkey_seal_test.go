@@ -17,6 +17,7 @@ import (
 )
 
 func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	n := backedUp(t, withTenantKeys(token))
 	bank := n.Tenant(t)
@@ -35,6 +36,7 @@ func TestRestoreRefusesATenantKeyForTheSeal(t *testing.T) {
 }
 
 func TestJoinedNodeReportsItsHSMProblems(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	first := appliancetest.FoundCluster(t, withTenantKeys(token)).Nodes[0]
 	admin, bank := first.Home.Admin, first.Tenant(t)

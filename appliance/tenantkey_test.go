@@ -49,6 +49,7 @@ func awaitTenantAlarm(t *testing.T, admin *appliancetest.Client, line string) {
 }
 
 func TestTenantKey(t *testing.T) {
+	t.Parallel()
 	var heard atomic.Int32
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { heard.Add(1) }))
 	defer receiver.Close()
@@ -169,6 +170,7 @@ func eraseWhileLocked(t *testing.T, office, other *appliancetest.Client, referen
 }
 
 func TestTenantKeyNeedsEveryNode(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	c := appliancetest.FoundCluster(t, withTenantKeys(token))
 	a := c.Nodes[0]

@@ -22,6 +22,7 @@ import (
 )
 
 func TestOperationsWhileSuspendedExist(t *testing.T) {
+	t.Parallel()
 	routes := append(access.Routes(), console.Routes()...)
 	for _, name := range access.OperationsWhileSuspended() {
 		if !slices.ContainsFunc(routes, func(r access.Route) bool { return r.Operation == name }) {
@@ -32,6 +33,7 @@ func TestOperationsWhileSuspendedExist(t *testing.T) {
 
 // A tenant is suspended, resumed and deleted, and the other tenant loses nothing by it.
 func TestTenantLife(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port(), appliancetest.Config(func(c *appliance.Config) {
 		c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond, Pause: 1} // a deletion does not wait for After
 	}))

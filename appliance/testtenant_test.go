@@ -59,6 +59,7 @@ func (r *simulation) comes(t *testing.T, id, state string) *appliancetest.Respon
 
 // A developer can simulate every customer outcome without a real customer.
 func TestATestTenant(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	t.Run("retakes", r.retakes)
 	t.Run("other slots", r.slots)
@@ -326,6 +327,7 @@ func (r *simulation) traces(t *testing.T) {
 
 // A load test verifies as any other tenant does, and after a day there is nothing left.
 func TestALoadTestTenant(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	home := n.TestTenant(t, "load")
 	op, p := home.Key(t, access.Operator, access.Compliance), appliancetest.Evidence(t)
@@ -362,6 +364,7 @@ func TestALoadTestTenant(t *testing.T) {
 
 // A tenant that discards selfies keeps the document and the template.
 func TestDiscardedSelfie(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	r.app.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\ndiscard: {selfie: true}\n"})).Want(t, 200)
 	id := r.begin(t, "approved", "approved")

@@ -28,6 +28,7 @@ func picturesIn(t *testing.T, dir string) []string {
 }
 
 func TestTierInACluster(t *testing.T) {
+	t.Parallel()
 	c := appliancetest.StartCluster(t, appliancetest.Config(savesSoon))
 	home, dir := c.Nodes[0].Home, t.TempDir()
 	bank := c.Nodes[0].TestTenant(t, "specimens")

@@ -53,7 +53,8 @@ func certificate(t *testing.T, name string, until time.Time) (tls.Certificate, s
 }
 
 func TestOnlyTLS13(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	for _, version := range []uint16{tls.VersionTLS10, tls.VersionTLS12} {
 		c, err := tls.Dial("tcp", n.Address(), &tls.Config{RootCAs: n.Roots(t), MinVersion: tls.VersionTLS10, MaxVersion: version})
 		if err == nil {
@@ -87,7 +88,8 @@ func TestOnlyTLS13(t *testing.T) {
 }
 
 func TestClientCertificate(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	mine, text := certificate(t, "branch", time.Now().Add(time.Hour))
 	other, _ := certificate(t, "branch", time.Now().Add(time.Hour))
@@ -130,6 +132,7 @@ func TestClientCertificate(t *testing.T) {
 
 // The bank's certificate is served, and read again when it changes.
 func TestCertificateIsReadAgain(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	certFile, keyFile := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
 	at := time.Now().Add(-time.Hour)
@@ -233,6 +236,7 @@ func told(t *testing.T, n *appliancetest.Node, text string) {
 }
 
 func TestCertificateThatCannotBeUsed(t *testing.T) {
+	t.Parallel()
 	own, first := certificate(t, "own", time.Now().Add(time.Hour))
 	_, issuer := certificate(t, "issuer", time.Now().Add(time.Hour))
 	der, err := x509.MarshalPKCS8PrivateKey(own.PrivateKey)

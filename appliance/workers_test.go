@@ -14,6 +14,7 @@ import (
 
 // A node that is sealed or lacks the committed key-ring cannot decrypt pictures, so it reports zero workers.
 func TestNoWorkersWithoutTheKeys(t *testing.T) {
+	t.Parallel()
 	var in *appliance.Node
 	n := appliancetest.Start(t, appliancetest.Opened(func(n *appliance.Node) { in = n }), appliancetest.Port())
 	workers := func(when string, some bool) {

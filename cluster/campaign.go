@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -52,9 +53,8 @@ func (n *Node) tuneElectionTimeouts(ctx context.Context) error {
 			}
 		}
 		if address != "" && n.raft.State() == raft.Follower && time.Since(n.raft.LastContact()) >= patience {
-			// Raft checks immediately when its heartbeat timeout is shortened.
-			c.HeartbeatTimeout, c.ElectionTimeout = patience+1, again
-			if err := n.raft.ReloadConfig(c); err != nil {
+			c.HeartbeatTimeout, c.ElectionTimeout = patience, again
+			if err := n.campaignNow(c); err != nil {
 				return err
 			}
 		}
@@ -66,6 +66,14 @@ func (n *Node) tuneElectionTimeouts(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// campaignNow loads c, and makes a follower stand for election if it has heard no leader for c's heartbeat timeout.
+// Raft checks that immediately only when the timeout is shortened.
+func (n *Node) campaignNow(c raft.ReloadableConfig) error {
+	longer := c
+	longer.HeartbeatTimeout++
+	return errors.Join(n.raft.ReloadConfig(longer), n.raft.ReloadConfig(c))
 }
 
 // staggerDelay returns how much later than the first voter this node times out.

@@ -6,9 +6,6 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Quick makes a sole voter lead at once, not after half a second.
-func (c *Config) Quick() { c.heartbeat = quick }
-
 // Stall sets the idle timeout of Raft streams.
 func (c *Config) Stall(d time.Duration) { c.stall = d }
 
@@ -17,9 +14,6 @@ func (c *Config) RPC(d time.Duration) { c.rpc = d }
 
 // Patience sets how long the node waits for an unresponsive cluster.
 func (c *Config) Patience(d time.Duration) { c.leaderTimeout = d }
-
-// quick is the heartbeat timeout of single-node clusters.
-const quick = 20 * time.Millisecond
 
 // Forget takes a snapshot and compacts the log to leave entries.
 func (n *Node) Forget(leave uint64) error {

@@ -158,10 +158,7 @@ func (n *Node) open(ctx context.Context, start StartMode) (*Node, error) {
 
 func newNode(c Config, log raftStore) *Node {
 	slack := time.Duration(max(1, c.Slack))
-	if c.heartbeat == 0 {
-		c.heartbeat = slack * heartbeat
-	}
-	c.election = slack * election
+	c.heartbeat, c.election = slack*heartbeat, slack*election
 	if c.leaderTimeout == 0 {
 		c.leaderTimeout = leaderTimeout
 	}
@@ -301,8 +298,11 @@ func (n *Node) checkHistory(log raft.LogStore, snapshots *snapshotStore) error {
 	return nil
 }
 
-// awaitLeadership waits until this node is leader and has applied all earlier entries.
+// awaitLeadership makes the only voter leader, and waits until it has applied all earlier entries.
 func (n *Node) awaitLeadership(ctx context.Context) error {
+	if err := n.campaignNow(n.raft.ReloadableConfig()); err != nil { // There is no other leader to wait for.
+		return err
+	}
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for n.raft.State() != raft.Leader {
@@ -389,9 +389,12 @@ type Status struct {
 
 func (n *Node) Status() Status {
 	_, leader := n.raft.LeaderWithID()
+	// Raft advances its index only after it has handed a batch to the state, whose answers may come first. The
+	// state's index, in turn, omits the entries that are no commands.
+	applied, _ := n.config.State.Applied()
 	s := Status{Leader: string(leader), Role: map[raft.RaftState]string{raft.Leader: "leader", raft.Follower: "follower",
 		raft.Candidate: "candidate"}[n.raft.State()],
-		Term: n.raft.CurrentTerm(), Index: n.raft.LastIndex(), Applied: n.raft.AppliedIndex()}
+		Term: n.raft.CurrentTerm(), Index: n.raft.LastIndex(), Applied: max(applied, n.raft.AppliedIndex())}
 	s.Waiting = s.Index - min(s.Index, s.Applied)
 	s.SnapshotIndex, _ = strconv.ParseUint(n.raft.Stats()["last_snapshot_index"], 10, 64) // Raft formats it as a decimal number
 	return s

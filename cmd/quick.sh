@@ -1,7 +1,6 @@
 #!/bin/sh
-# Lint, and the short tests, of the packages that changed since the last commit; where
-# nothing has, of those that the last commit changed. quick.skip names the tests that
-# take too long for it.
+# Lints the packages that changed since the last commit, or else those that the last commit changed,
+# and runs their part of 'make test'.
 set -eu
 changed() { git diff --name-only --diff-filter=d "$1" -- '*.go'; }
 files=$({ changed HEAD; git ls-files --others --exclude-standard '*.go'; } | sort -u)
@@ -12,7 +11,5 @@ unformatted=$(gofmt -l $files)
 packages=$(for f in $files; do echo "./$(dirname "$f")"; done | sort -u)
 go vet $packages
 go run "$STATICCHECK" $packages
-later=$(for p in $packages; do sed -n "s|^$p ||p" cmd/quick.skip; done)
-[ -z "$later" ] || echo "left to make test:" $later
 # Parallel tests wait more than they compute: more of them than there are processors.
-go test -short -parallel 8 -skip "^($(echo $later | tr ' ' '|'))\$" $packages
+go test -vet=off -short -parallel 8 $packages

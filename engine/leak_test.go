@@ -6,11 +6,12 @@ import (
 
 	"gatehouse/engine"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 // Opening and closing engines leaks nothing.
 func TestTwoHundredEngines(t *testing.T) {
-	warmUp, rounds := 3, enginetest.Sweep(15, 200)
+	warmUp, rounds := 3, testtier.Sweep(15, 200)
 	c := engine.Config{Runtime: enginetest.Runtime(t), Pack: enginetest.Pack(t)}
 	p := scaled(sample(t, "obama"), 300)
 	round := func() {

@@ -40,9 +40,13 @@ func FoundCluster(t testing.TB, options ...Option) *Cluster {
 	return c
 }
 
+// raftSlack keeps a leader in office while other tests starve it of CPU for a second. Two elections still fit into the
+// five seconds for which a request waits for a leader.
+const raftSlack = 3
+
 // nodeOptions returns the options for a node with the given peer address.
 func (c *Cluster) nodeOptions(peer string) []Option {
-	return append([]Option{Config(func(c *appliance.Config) { c.Peer, c.Engine.Runtime.Workers = peer, 1 })}, c.options...)
+	return append([]Option{Config(func(c *appliance.Config) { c.Peer, c.Engine.Runtime.Workers, c.RaftSlack = peer, 1, raftSlack })}, c.options...)
 }
 
 // Join invites a node through the first one, joins it, and waits until it serves.

@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -294,74 +295,20 @@ func (l *logBuffer) String() string {
 	return l.b.String()
 }
 
-// Shared is one node for all tests of a package: TestMain closes it.
-type Shared struct {
-	mu   sync.Mutex
-	node *Node
-	life *processTB
-}
+// ownNodes maps the name of a running test to the node that NodeOf has started for it.
+var ownNodes sync.Map
 
-// Node returns the shared node, and starts it on the first call.
-func (s *Shared) Node(t testing.TB) *Node {
+// NodeOf returns the test's own node, or that of the test which it is a part of, and starts one if there is none. It
+// lets helpers reach the node without passing it around.
+func NodeOf(t testing.TB) *Node {
 	t.Helper()
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.node == nil {
-		s.life = &processTB{TB: t}
-		s.node = Start(s.life)
-	}
-	s.life.TB = t // failures are reported to this test
-	return s.node
-}
-
-// Close stops the node and reports whether that succeeded.
-func (s *Shared) Close() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.life == nil {
-		return true
-	}
-	return s.life.end()
-}
-
-// processTB is a testing.TB that lives as long as the process.
-type processTB struct {
-	testing.TB
-	dirs    []string
-	cleanup []func()
-	ended   bool
-	failed  bool
-}
-
-func (l *processTB) TempDir() string {
-	dir, err := os.MkdirTemp("", "appliance")
-	if err != nil {
-		l.Fatal(err)
-	}
-	l.dirs = append(l.dirs, dir)
-	return dir
-}
-
-func (l *processTB) Cleanup(f func()) { l.cleanup = append(l.cleanup, f) }
-
-func (l *processTB) Error(args ...any) {
-	if !l.ended {
-		l.TB.Error(args...)
-		return
-	}
-	l.failed = true
-	slog.Error("stopping the shared node", "error", args)
-}
-
-func (l *processTB) end() bool {
-	l.ended = true
-	for i := range l.cleanup {
-		l.cleanup[len(l.cleanup)-1-i]()
-	}
-	for _, dir := range l.dirs {
-		if err := os.RemoveAll(dir); err != nil {
-			l.Error(err)
+	for name := t.Name(); name != "."; name = path.Dir(name) {
+		if n, ok := ownNodes.Load(name); ok {
+			return n.(*Node)
 		}
 	}
-	return !l.failed
+	n := Start(t)
+	ownNodes.Store(t.Name(), n)
+	t.Cleanup(func() { ownNodes.Delete(t.Name()) })
+	return n
 }

@@ -58,6 +58,7 @@ func failsToStart(t *testing.T, p crash.Program, code int, words ...string) {
 }
 
 func TestNodeIsHandedOverToAServiceUser(t *testing.T) {
+	t.Parallel()
 	p, log := asRoot(t)
 	serves(t, p, log)
 	root := p
@@ -73,6 +74,7 @@ func TestNodeIsHandedOverToAServiceUser(t *testing.T) {
 
 // The parent of the data directory is root's, so the key file cannot be beside it.
 func TestFirstStartAsAServiceUser(t *testing.T) {
+	t.Parallel()
 	p, log := asRoot(t)
 	keys := filepath.Join(filepath.Dir(p.Data), "keys")
 	for _, dir := range []string{p.Data, keys} {
@@ -92,6 +94,7 @@ func TestFirstStartAsAServiceUser(t *testing.T) {
 }
 
 func TestKeyFileIsMoved(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.stop(t)
 	s.moveKeyFile(t)
@@ -112,6 +115,7 @@ func TestKeyFileIsMoved(t *testing.T) {
 
 // Log rotation sends SIGHUP.
 func TestHangup(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	if err := s.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
@@ -128,6 +132,7 @@ func TestHangup(t *testing.T) {
 // Clients trust the node's generated certificate, so a new name does not replace it. The administrator is
 // told, and decides.
 func TestNameGivenLater(t *testing.T) {
+	t.Parallel()
 	const name = "idv.bank.example"
 	s := serve(t)
 	file := s.CA
@@ -159,6 +164,7 @@ func TestNameGivenLater(t *testing.T) {
 
 // When a node listens on all addresses, as in the README, the setup command that it prints works unchanged.
 func TestNodeOnAllAddresses(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--listen", "0.0.0.0:0", "--name", "idv-1.bank.example")
 	if !strings.HasPrefix(s.Address, "https://127.0.0.1:") {
 		t.Errorf("it gives the address %s", s.Address)

@@ -17,6 +17,7 @@ func refusedWith(t *testing.T, p *apiproblem.Problem) (stderr, next string) {
 }
 
 func TestAdviceIsForTheCommandLine(t *testing.T) {
+	t.Parallel()
 	for _, kind := range apiproblem.Kinds() {
 		p := apiproblem.New(kind, "the detail")
 		stderr, next := refusedWith(t, p)
@@ -32,6 +33,7 @@ func TestAdviceIsForTheCommandLine(t *testing.T) {
 }
 
 func TestAdviceIsGivenOnce(t *testing.T) {
+	t.Parallel()
 	const see = ". See 'gatehouse manual docs/runbook.md#a-node-is-sealed'."
 	for _, c := range []struct {
 		kind         apiproblem.Kind

@@ -44,6 +44,7 @@ func TestAPIVersion1(t *testing.T) {
 }
 
 func TestUntilFlag(t *testing.T) {
+	t.Parallel()
 	session := reply{200, map[string]string{"id": "ses_1", "state": "review"}}
 	n := newStandIn(t, map[string]reply{"GET /v1/sessions/ses_1": session, "POST /v1/sessions/ses_1/submit": session,
 		"POST /v1/verifications": session, "GET /v1/sessions/ses_1/events": {200, "event: session\ndata: {\"state\":\"review\"}\n\n"}})

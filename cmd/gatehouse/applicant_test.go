@@ -7,6 +7,7 @@ import (
 )
 
 func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
+	t.Parallel()
 	surname, given, _ := strings.Cut(strings.TrimRight(printed[0][5:], "<"), "<<")
 	name := strings.ToLower(strings.ReplaceAll(given+" "+surname, "<", " "))
 	out := succeed(t, "verify", "--document", passport, "--selfie", obama2, "--expected-file", saveFile(t, "expected", []byte(name+"\n1901-01-01\n")))
@@ -22,6 +23,7 @@ func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
 }
 
 func TestExpectedIdentityIsSent(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/sessions": {201, sessionIn("created")}})
 	create := []string{"session", "create", "--consent-text", "1", "--consent-channel", "web"}
 	for says, flags := range map[string][]string{
@@ -41,6 +43,7 @@ func TestExpectedIdentityIsSent(t *testing.T) {
 }
 
 func TestSpecimenIsAcceptedOnlyOnRequest(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		variable, flag string
 		code           int

@@ -13,6 +13,7 @@ import (
 // continue each other, a nonce, a witness whose signature comes back, a person who
 // is erased, a key that is replaced, and what the bank discloses.
 func TestAuditorsYear(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator")
 	s.enrol(t, "audit", "auditor", "compliance")
@@ -160,6 +161,7 @@ func TestAuditorsYear(t *testing.T) {
 
 // An auditor who saw the later events detects a node that was rolled back and has diverged.
 func TestARewrittenLogIsFoundOut(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "audit", "auditor")
 	dir := t.TempDir()
@@ -230,6 +232,7 @@ func restored(from, to string) error {
 }
 
 func TestAuditVerifyWithoutBundle(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"audit", "verify"}, {"audit", "verify", "--trust", "policy"}, {"audit", "verify", "a", "b", "--trust", "policy"}} {
 		if o := gatehouse(t, args...); o.code != 2 || !strings.Contains(o.stderr, "BUNDLE") || strings.Contains(o.stderr, "panic") {
 			t.Errorf("%q: %+v", args, o)

@@ -91,6 +91,7 @@ func shown(leaf, proof string) reply {
 }
 
 func TestAuditProve(t *testing.T) {
+	t.Parallel()
 	l, other := newLog(t, 7, "cli_1"), newLog(t, 7, "cli_1")
 	for _, c := range []struct {
 		name  string
@@ -164,6 +165,7 @@ func (l *testLog) showing(from int64) map[string]reply {
 }
 
 func TestAuditConsistency(t *testing.T) {
+	t.Parallel()
 	l := newLog(t, 5, "cli_1")
 	n := newStandIn(t, l.showing(5))
 	kept := n.path("kept")
@@ -218,6 +220,7 @@ func TestAuditConsistency(t *testing.T) {
 }
 
 func TestAuditTail(t *testing.T) {
+	t.Parallel()
 	event := func(seq int) map[string]any {
 		return map[string]any{"seq": seq, "ts": "2026-11-24T09:00:00.000000000Z", "action": "session.create", "result": "ok",
 			"actor": map[string]any{"type": "client", "id": "cli_1"}, "object": map[string]any{"id": "ses_\x1b[31m"}}
@@ -239,6 +242,7 @@ func TestAuditTail(t *testing.T) {
 
 // --follow is ended by an interrupt, and that is no failure.
 func TestAuditFollow(t *testing.T) {
+	t.Parallel()
 	event := map[string]any{"seq": 1, "action": "session.create"}
 	n := newStandIn(t, map[string]reply{"GET /v1/audit/events": {200, map[string]any{"origin": logOrigin, "size": 2, "events": []any{event}}}})
 	cmd := command(t, "audit", "tail", "--follow", "--json", "--profile", n.path("profile.json"))

@@ -22,6 +22,7 @@ import (
 // The forger's output is byte-identical to the product's, so each bad case differs from a good bundle only as
 // intended.
 func TestTheForgerKnowsTheFormat(t *testing.T) {
+	t.Parallel()
 	b := newBank(t, newKeys(t), 60, 12, 29, 45, 60)
 	for _, r := range [][2]int64{{0, 12}, {12, 29}, {12, 33}, {0, 60}} {
 		from, to := r[0], r[1]
@@ -98,6 +99,7 @@ func TestBundlesOfAllShapes(t *testing.T) {
 
 // A log of 2^33 records: nothing is counted in 32 bits.
 func TestABundleBeyond32Bits(t *testing.T) {
+	t.Parallel()
 	b := newBank(t, newKeys(t), 0)
 	const from, to = 1 << 33, 1<<33 + 3
 	before := tlog.Hash{1, 2, 3} // the hash of leaves that do not exist here
@@ -131,6 +133,7 @@ func TestABundleBeyond32Bits(t *testing.T) {
 
 // While two keys sign, pinning either one verifies. A bounded key is valid only within its bounds.
 func TestBundlesOfTwoKeys(t *testing.T) {
+	t.Parallel()
 	k := newKeys(t)
 	b := newBank(t, k, 60, 12, 29, 45, 60)
 	before := b.policy()
@@ -153,6 +156,7 @@ func TestBundlesOfTwoKeys(t *testing.T) {
 }
 
 func TestBundlesThatAreCosigned(t *testing.T) {
+	t.Parallel()
 	b := newBank(t, newKeys(t), 60, 12, 29, 45, 60)
 	one, oneKey := newWitness(t, "one.example")
 	two, twoKey := newWitness(t, "two.example")
@@ -172,6 +176,7 @@ func TestBundlesThatAreCosigned(t *testing.T) {
 }
 
 func TestDisclosures(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	mine := l.disclosureKey("mine")
 	bundle := l.signed(func(f *forgery) {
@@ -228,6 +233,7 @@ func TestDisclosures(t *testing.T) {
 }
 
 func TestNonce(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	a := newAuditor(t, l.bank.policy())
 	a.good(t, l.first)
@@ -238,6 +244,7 @@ func TestNonce(t *testing.T) {
 }
 
 func TestClocksThatAreALittleBehind(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	back := l.logged(func(leaf *audit.Leaf) []byte {
 		if leaf.Seq == 17 {
@@ -254,6 +261,7 @@ func TestClocksThatAreALittleBehind(t *testing.T) {
 
 // The verdicts are readable as plain text.
 func TestVerdictsForPeople(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	a := newAuditor(t, l.bank.policy())
 	read := func(o outcome, code int, says ...string) {
@@ -288,6 +296,7 @@ func TestVerdictsForPeople(t *testing.T) {
 
 // Evidence is never overwritten, and never holds up a verdict.
 func TestEvidenceIsKept(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	a := newAuditor(t, l.bank.policy())
 	a.good(t, l.first)
@@ -309,6 +318,7 @@ func TestEvidenceIsKept(t *testing.T) {
 }
 
 func TestVerifyRefuses(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	a := newAuditor(t, l.bank.policy())
 	a.good(t, l.first)
@@ -357,6 +367,7 @@ func TestVerifyRefuses(t *testing.T) {
 
 // The bundles are of a node that was recovered from a copy which lacked six events.
 func TestEventsThatWereSeenAreGone(t *testing.T) {
+	t.Parallel()
 	const recovered = "../../store/audit/bundle/testdata/recovered/"
 	state := filepath.Join(t.TempDir(), "state")
 	verify := func(code int, says, name, policy string, more ...string) {
@@ -382,6 +393,7 @@ func TestEventsThatWereSeenAreGone(t *testing.T) {
 }
 
 func TestAuditorsHelp(t *testing.T) {
+	t.Parallel()
 	overview := succeed(t, "help", "--all")
 	for name, says := range map[string][]string{
 		"audit verify": {"  0  good", " 10  not a bundle", " 20  ", " 21  ", " 22  ", " 30  ", " 31  ", " 32  ",

@@ -89,6 +89,7 @@ func (w *observer) refuses(t *testing.T, code int, b []byte, flags ...string) {
 }
 
 func TestWitness(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	b := l.bank
 	w := newObserver(t, b.policy())
@@ -154,6 +155,7 @@ func TestWitness(t *testing.T) {
 }
 
 func TestWitnessRefuses(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	w := newObserver(t, l.bank.policy())
 	file := w.save(t, filepath.Join(w.dir, "bundle"), l.first)
@@ -176,6 +178,7 @@ func TestWitnessRefuses(t *testing.T) {
 }
 
 func TestKeygen(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for kind, flags := range map[string][]string{"witness": {"--witness", "auditor.example"}, "disclosure": {"--disclosure"}} {
 		file := filepath.Join(dir, kind)
@@ -217,6 +220,7 @@ func TestKeygen(t *testing.T) {
 
 // Evidence that proves no fork, or uses other keys, is rejected.
 func TestForkIsNotTakenOnTrust(t *testing.T) {
+	t.Parallel()
 	l := newLie(t)
 	b, past := l.bank, l.bank.rewritten(l.at(5, other))
 	a := newAuditor(t, b.policy())
@@ -254,6 +258,7 @@ func TestForkIsNotTakenOnTrust(t *testing.T) {
 // A bank forges with the key that lies in its own data directory, and with the
 // bundle that its own node wrote.
 func TestForgedFromTheDataDirectory(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "audit", "auditor")
 	bundle := filepath.Join(s.dir, "bundle.ekab")

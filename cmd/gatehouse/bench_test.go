@@ -113,6 +113,7 @@ func nearest(base, query [][]uint32, k int) [][]uint32 {
 }
 
 func TestBenchGalleryFindsTheNearest(t *testing.T) {
+	t.Parallel()
 	base, query := invented(t, 3000, 0), invented(t, 60, 1)
 	want := nearest(rowsIn(t, base), rowsIn(t, query), 10)
 	truth := filepath.Join(t.TempDir(), "truth.ivecs")
@@ -142,6 +143,7 @@ func TestBenchGalleryFindsTheNearest(t *testing.T) {
 }
 
 func TestBenchGalleryGraph(t *testing.T) {
+	t.Parallel()
 	base, query, truth := invented(t, 3000, 0), invented(t, 60, 1), filepath.Join(t.TempDir(), "truth.ivecs")
 	succeed(t, "bench", "gallery", "--base", base, "--query", query, "--out", truth)
 	r := one[benched](t, succeed(t, "bench", "gallery", "--json", "--base", base, "--query", query, "--truth", truth,
@@ -159,6 +161,7 @@ func TestBenchGalleryGraph(t *testing.T) {
 
 // Vector length does not matter, and there may be fewer rows than k.
 func TestBenchGalleryFewRowsOfAnyLength(t *testing.T) {
+	t.Parallel()
 	base := fvecs(t, "base.fvecs", []float32{0, 1e-30}, []float32{3e30, 0}, []float32{5, 5})
 	query := fvecs(t, "query.fvecs", []float32{9, 0}, []float32{-1, -1})
 	out := filepath.Join(t.TempDir(), "out.ivecs")
@@ -181,6 +184,7 @@ func TestBenchGalleryFewRowsOfAnyLength(t *testing.T) {
 }
 
 func TestBenchGalleryRefuses(t *testing.T) {
+	t.Parallel()
 	good := fvecs(t, "good.fvecs", []float32{1, 0}, []float32{0, 1})
 	whole, err := os.ReadFile(good)
 	if err != nil {
@@ -218,6 +222,7 @@ func TestBenchGalleryRefuses(t *testing.T) {
 }
 
 func TestBenchVectors(t *testing.T) {
+	t.Parallel()
 	a, b, other := invented(t, 1500, 0), invented(t, 1500, 0), invented(t, 1500, 1)
 	rows, again, next := rowsIn(t, a), rowsIn(t, b), rowsIn(t, other)
 	if len(rows) != 1500 || !slices.EqualFunc(rows, again, slices.Equal[[]uint32]) || slices.Equal(rows[0], next[0]) {
@@ -231,6 +236,7 @@ func TestBenchVectors(t *testing.T) {
 }
 
 func TestBenchUsage(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ args, says string }{
 		{"bench frobnicate", "bench gallery, bench vectors"},
 		{"bench gallery --base x.fvecs", "--query FILE"},

@@ -8,6 +8,7 @@ import (
 )
 
 func TestBenchVerify(t *testing.T) {
+	t.Parallel()
 	r := one[struct {
 		PerMinute     float64 `json:"verifications_per_minute"`
 		Verifications int
@@ -30,6 +31,7 @@ func TestBenchVerify(t *testing.T) {
 }
 
 func TestBenchVerifyRefuses(t *testing.T) {
+	t.Parallel()
 	gatehouse(t, "bench", "verify", "--json", "--duration", "0s").fails(t, 2, "", "--duration")
 	gatehouse(t, "bench", "verify", "--json", "--device", "cuda:0").fails(t, 2, "", "--runtime")
 	dir := t.TempDir()

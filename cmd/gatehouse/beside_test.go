@@ -28,6 +28,7 @@ import (
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // came returns the command types and audit actions that a range of versions introduced, except the anchor
@@ -48,6 +49,7 @@ func came(from, to uint32) (types []commands.Type, actions []audit.Action) {
 // the release knows goes through the log, and no other. After a full upgrade, the new ones run on the
 // release's data. No node stops, and the states stay equal.
 func TestEverythingBesideTheRelease(t *testing.T) {
+	testtier.Chaos(t)
 	t.Parallel()
 	t.Run("0.2.0", func(t *testing.T) { beside(t, earlier.Version3, 3) })
 	t.Run("0.3.0", func(t *testing.T) { beside(t, earlier.Version4, 4) })

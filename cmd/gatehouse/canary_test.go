@@ -161,6 +161,7 @@ const (
 )
 
 func TestNothingIsInTheClear(t *testing.T) {
+	t.Parallel()
 	var c cage
 	c.personal(t, passport)
 	c.biometric(t, obama2)

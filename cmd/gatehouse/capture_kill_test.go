@@ -15,6 +15,7 @@ import (
 
 // The leader is killed while it receives a step of the challenge. The customer goes on through the other nodes.
 func TestCaptureSurvivesAKilledNode(t *testing.T) {
+	t.Parallel()
 	c := formThree(t, binary)
 	first, roots := c.nodes[0], x509.NewCertPool()
 	for _, s := range c.nodes {

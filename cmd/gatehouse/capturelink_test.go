@@ -6,6 +6,7 @@ import (
 )
 
 func TestCaptureLinkCommands(t *testing.T) {
+	t.Parallel()
 	link := map[string]string{"url": "https://bank.example/capture/start/abc", "expires_at": "2026-11-24T09:00:00Z"}
 	n := newStandIn(t, map[string]reply{"POST /v1/sessions": {201, map[string]any{"id": "ses_1", "state": "created", "capture_link": link}},
 		"POST /v1/sessions/ses_1/capture-link": {201, link}, "POST /v1/sessions/ses_1/consent": {200, sessionIn("created")}})

@@ -22,6 +22,7 @@ func reviewOf(s map[string]any) map[string]any {
 }
 
 func TestCaseClosedByWithdrawal(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"GET " + casePath: {200, caseIn("decided")}})
 	if o := n.do(t, "case", "show", caseID, "--purpose", "review"); !strings.Contains(o.stdout, "closed without a review") {
 		t.Errorf("%+v", o)
@@ -30,6 +31,7 @@ func TestCaseClosedByWithdrawal(t *testing.T) {
 
 // What each command sends, and what it prints.
 func TestCaseCommands(t *testing.T) {
+	t.Parallel()
 	open, decided := reply{200, caseIn("open")}, reply{200, reviewOf(caseIn("decided"))}
 	n := newStandIn(t, map[string]reply{
 		"GET /v1/cases":       {200, map[string]any{"cases": []any{caseIn("open")}, "free": 3, "mine": 1, "overdue": 2, "next": "nnn"}},

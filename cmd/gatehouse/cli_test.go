@@ -11,6 +11,7 @@ import (
 )
 
 func TestVerifyPrintsTheContract(t *testing.T) {
+	t.Parallel()
 	o := one[object](t, succeed(t, "verify", "--document", passport, "--selfie", obama2, "--frame", obama, "--json"))
 	o.has(t, "verify", "decision", "reasons", "signals", "document", "face", "timings_ms", "models", "assurance", "print")
 	if d := part[string](t, o, "decision"); d != "accepted" {
@@ -44,6 +45,7 @@ func TestVerifyPrintsTheContract(t *testing.T) {
 
 // The MRZ is read from the back of an identity card.
 func TestVerifyReadsTheBack(t *testing.T) {
+	t.Parallel()
 	v := one[struct {
 		Decision string
 		Document readDocument
@@ -55,6 +57,7 @@ func TestVerifyReadsTheBack(t *testing.T) {
 
 // A mismatch is not a program failure, and a frame of another person is detected.
 func TestVerifyRejects(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"--selfie", biden}, {"--selfie", obama2, "--frame", biden}} {
 		v := one[struct {
 			Decision string
@@ -67,6 +70,7 @@ func TestVerifyRejects(t *testing.T) {
 }
 
 func TestFacePrintsTheContract(t *testing.T) {
+	t.Parallel()
 	r := inspect(t, obama)
 	if r.File != obama || r.Width != 910 || r.Height != 1137 || len(r.Faces) != 1 {
 		t.Fatalf("face inspect: %+v", r)
@@ -117,6 +121,7 @@ func TestFacePrintsTheContract(t *testing.T) {
 }
 
 func TestDocumentReadPrintsTheContract(t *testing.T) {
+	t.Parallel()
 	o := one[object](t, succeed(t, "document", "read", passport, "--json"))
 	human := succeed(t, "document", "read", passport)
 	for _, said := range append(slices.Clone(printed), passport, "passport", "TD3", "confirmed: the printed text says") {
@@ -140,6 +145,7 @@ func TestDocumentReadPrintsTheContract(t *testing.T) {
 }
 
 func TestModelsTellLicenceAndOrigin(t *testing.T) {
+	t.Parallel()
 	models := part[[]object](t, one[object](t, succeed(t, "models", "list", "--json")), "models")
 	if len(models) < 10 { // the starter pack has the fewest
 		t.Errorf("%d models", len(models))
@@ -172,6 +178,7 @@ func TestModelsTellLicenceAndOrigin(t *testing.T) {
 }
 
 func TestSpecimens(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	var files []string
 	printed := map[string][]string{}
@@ -195,6 +202,7 @@ func TestSpecimens(t *testing.T) {
 }
 
 func TestSpecimenFollowsItsSeed(t *testing.T) {
+	t.Parallel()
 	draw := func(seed, name string) []byte {
 		file := filepath.Join(t.TempDir(), name)
 		succeed(t, "specimen", "--portrait", obama, "--out", file, "--seed", seed, "--camera")

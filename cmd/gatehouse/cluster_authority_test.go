@@ -21,6 +21,7 @@ func rotationStatus(sum, phase, why string) map[string]any {
 
 // The command prints each step and the nodes that it waits for, and exits when the rotation is complete.
 func TestRotateAuthorityFollows(t *testing.T) {
+	t.Parallel()
 	old, fresh := strings.Repeat("a", 64), strings.Repeat("b", 64)
 	replies := map[string]reply{
 		"POST /v1/cluster/authority/rotate": {200, rotationStatus(old, "introducing", "does not answer")},
@@ -57,6 +58,7 @@ func TestRotateAuthorityFollows(t *testing.T) {
 
 // Ctrl-C stops the wait, and prints that the rotation continues.
 func TestRotateAuthorityInterrupted(t *testing.T) {
+	t.Parallel()
 	sum := strings.Repeat("a", 64)
 	n := newStandIn(t, map[string]reply{
 		"POST /v1/cluster/authority/rotate": {200, rotationStatus(sum, "introducing", "does not answer")},

@@ -12,6 +12,7 @@ func twoNodes(active int, release string) reply {
 }
 
 func TestFinaliseSaysWhatItDid(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		after         int
 		release, says string

@@ -20,6 +20,7 @@ import (
 )
 
 func TestClusterHelp(t *testing.T) {
+	t.Parallel()
 	for command, says := range map[string][]string{
 		"status":           {"--watch TIME", "--until-steady", "5 no majority answers"},
 		"invite":           {"works once and expires after ten minutes", "--profile", "--no-vote"},
@@ -44,6 +45,7 @@ func TestClusterHelp(t *testing.T) {
 }
 
 func TestClusterWrongUsage(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ args, says string }{
 		{"cluster frobnicate", "cluster status, cluster invite, cluster join"},
 		{"cluster status x", "no arguments"},
@@ -76,6 +78,7 @@ func TestClusterWrongUsage(t *testing.T) {
 
 // Each cluster state has an exit code and a text that scripts rely on.
 func TestClusterStatusExit(t *testing.T) {
+	t.Parallel()
 	one := map[string]any{"node": "nod_1", "name": "server-1", "address": "a:1", "role": "voter", "up": false, "draining": true, "seen_at": at}
 	for _, c := range []struct {
 		quorum bool
@@ -105,6 +108,7 @@ func TestClusterStatusExit(t *testing.T) {
 
 // During an election, all nodes respond and none leads.
 func TestALeadershipThatChanges(t *testing.T) {
+	t.Parallel()
 	one := map[string]any{"node": "nod_1", "name": "server-1", "address": "a:1", "role": "voter", "up": true, "draining": false}
 	shown := func(leader string) reply {
 		return reply{200, map[string]any{"cluster": "clu_1", "leader": leader, "quorum": leader != "", "active_version": 2,
@@ -158,6 +162,7 @@ func (s *served) invite(t *testing.T) string {
 }
 
 func TestClusterOfANodeWithoutPort(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	o := s.as(t, "admin", "cluster", "status", "--json")
 	c := one[object](t, o.stdout)
@@ -323,6 +328,7 @@ func startRemoved(t *testing.T, data string) {
 
 // A second node joins, drains, moves, and is removed.
 func TestTwoNodes(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
 	two := crash.Program{Binary: binary, Data: filepath.Join(s.dir, "two"), Log: &s.log}
 	succeed(t, "cluster", "join", s.invite(t), "--data", two.Data, "--peer", testport.Reserve(t), "--name", "server-2")

@@ -37,6 +37,7 @@ func keyPair(t *testing.T, dir, name string) (certFile, keyFile string) {
 }
 
 func TestConfigCheckRefusesWhatRunRefuses(t *testing.T) {
+	t.Parallel()
 	files := t.TempDir()
 	cert, key := keyPair(t, files, "a")
 	_, otherKey := keyPair(t, files, "b")
@@ -77,6 +78,7 @@ func TestConfigCheckRefusesWhatRunRefuses(t *testing.T) {
 }
 
 func TestConfigCheckOfGPUs(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"/data\nlisten: 127.0.0.1:0\ndevice: cuda:200\nruntime: "+dir+"/none\n"))
 	o := gatehouse(t, "config", "check", file)
@@ -88,6 +90,7 @@ func TestConfigCheckOfGPUs(t *testing.T) {
 
 // A damaged font is named, by the check and in the node's log, but does not keep the node from starting.
 func TestConfigWithADamagedFont(t *testing.T) {
+	t.Parallel()
 	fonts := filepath.Dir(saveFile(t, "damaged.ttf", []byte("not a font")))
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+t.TempDir()+"/data\nlisten: 127.0.0.1:0\nfonts-dir: "+fonts+"\n"))
 	o := gatehouse(t, "config", "check", file)
@@ -103,6 +106,7 @@ func TestConfigWithADamagedFont(t *testing.T) {
 }
 
 func TestConfigTypos(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ text, at, says string }{
 		{"applicant-days: 030", "2:17", "octal number, 24"},
 		{"applicant-days: 090", "2:17", "write 90"},
@@ -139,6 +143,7 @@ func TestConfigTypos(t *testing.T) {
 // The check works beside a running node. A node that has run starts with a file that release
 // 0.3.0 misread, reads it the same way, and says so.
 func TestConfigOfAnExistingNode(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--listen", testport.Reserve(t))
 	text := fmt.Sprintf("data: %s\nlisten: %s\n", s.Data, strings.TrimPrefix(s.Address, "https://"))
 	o := gatehouse(t, "config", "check", saveFile(t, "running.yaml", []byte(text+"forward: file:///nowhere/log\n")))
@@ -164,6 +169,7 @@ func TestConfigOfAnExistingNode(t *testing.T) {
 
 // A key that the node's user cannot read is a mistake, even if root checks.
 func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
+	t.Parallel()
 	dir, err := publicDir()
 	if err != nil {
 		t.Fatal(err)
@@ -184,6 +190,7 @@ func TestConfigCheckUsesTheNodesPermissions(t *testing.T) {
 }
 
 func TestMistakesInWorkersAndDevices(t *testing.T) {
+	t.Parallel()
 	common := "data: " + t.TempDir() + "/data\nlisten: 127.0.0.1:0\n"
 	says := func(code int, want, settings string, args ...string) {
 		t.Helper()

@@ -15,6 +15,7 @@ import (
 
 // The example lists every node flag, and is valid.
 func TestConfigExample(t *testing.T) {
+	t.Parallel()
 	example := succeed(t, "config", "example")
 	flags := regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(succeed(t, "help", "run"), -1)
 	if len(flags) < 20 {
@@ -44,6 +45,7 @@ func TestConfigExample(t *testing.T) {
 
 // All errors are reported together, each with its location.
 func TestConfigMistakes(t *testing.T) {
+	t.Parallel()
 	type mistake struct {
 		Line, Column int
 		Key, Detail  string
@@ -102,6 +104,7 @@ func TestConfigMistakes(t *testing.T) {
 // The node notifies the service manager when it is ready and when it stops. Flags override the file, whose
 // address belongs to another machine.
 func TestServiceOfAConfigurationFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	manager, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(dir, "notify"), Net: "unixgram"})
 	if err != nil {

@@ -16,6 +16,7 @@ const crashSeed = "GATEHOUSE_CRASH_SEED"
 // When killed at random under load, the node loses no acknowledged write, repeats none, and forks no log.
 // 'make chaos' runs more kills.
 func TestKilledAtRandomMoments(t *testing.T) {
+	t.Parallel()
 	c := crash.Config{Binary: binary, Dir: onDisk(t), Document: specimenJPEG(t), Selfie: readFile(t, obama2), Kills: 10, Seed: uint64(time.Now().UnixNano())}
 	if testing.Short() {
 		c.Kills = 5
@@ -52,6 +53,7 @@ func TestKilledAtRandomMoments(t *testing.T) {
 
 // The harness detects a node that is rolled back to an earlier, self-consistent copy.
 func TestALossIsSeen(t *testing.T) {
+	t.Parallel()
 	dir := onDisk(t)
 	oldAgain := filepath.Join(dir, "gatehouse")
 	// At the third start the directory is copied, at the fourth the copy comes

@@ -13,6 +13,7 @@ import (
 
 // One changed byte in any embedded file fails the commands that need it, and the error names the file.
 func TestDamagedBinaryNamesTheFile(t *testing.T) {
+	t.Parallel()
 	whole, err := os.ReadFile(binary)
 	if err != nil {
 		t.Fatal(err)

@@ -76,6 +76,7 @@ func (s *served) suspended(t *testing.T, do func()) {
 }
 
 func TestDirectoriesThatAreNotWhole(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator", "auditor")
 	does[shownSession](t, s, "branch", append([]string{"session", "create"}, consent...)...)

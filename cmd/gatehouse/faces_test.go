@@ -35,6 +35,7 @@ func inspect(t *testing.T, file string) inspected {
 }
 
 func TestFaceTooSmallToEmbed(t *testing.T) {
+	t.Parallel()
 	small := image.NewRGBA(image.Rect(0, 0, 110, 138))
 	photo := openPicture(t, obama)
 	xdraw.CatmullRom.Scale(small, small.Rect, photo, photo.Rect, draw.Src, nil)
@@ -46,6 +47,7 @@ func TestFaceTooSmallToEmbed(t *testing.T) {
 }
 
 func TestTwentyFaces(t *testing.T) {
+	t.Parallel()
 	const columns, rows, side = 5, 4, 240
 	r := inspect(t, savePicture(t, "twenty.png", collage(t, columns, rows, side)))
 	cells := map[image.Point]bool{}
@@ -180,6 +182,7 @@ func TestNothingToFind(t *testing.T) {
 }
 
 func TestDocumentWithoutText(t *testing.T) {
+	t.Parallel()
 	noDocument(t, savePicture(t, "blank.png", blankDocument(t)))
 }
 

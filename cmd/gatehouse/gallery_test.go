@@ -68,6 +68,7 @@ func (s sent) form(t *testing.T) map[string]string {
 
 // What each command sends, and what it prints.
 func TestGalleryCommands(t *testing.T) {
+	t.Parallel()
 	entry := entryReply()
 	entry["reason"] = "forged\npassport \x1b[2J"
 	n := newStandIn(t, map[string]reply{
@@ -137,6 +138,7 @@ func TestGalleryCommands(t *testing.T) {
 }
 
 func TestGalleryVerifyFinds(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/gallery/verify": {200,
 		map[string]any{"ok": false, "templates": 5, "other_models": 0, "missing": 1, "different": 2, "extra": 3, "first": sessionID}}})
 	o := n.do(t, "gallery", "verify")
@@ -155,6 +157,7 @@ func TestGalleryVerifyFinds(t *testing.T) {
 
 // The command waits for a rebuild and prints its progress.
 func TestGalleryRebuildWaits(t *testing.T) {
+	t.Parallel()
 	stages := []map[string]any{
 		{"name": "rebuild", "busy": true, "done": 0, "of": 200}, {"name": "rebuild", "busy": true, "done": 100, "of": 200},
 		{"name": "rebuild", "busy": true, "done": 101, "of": 200}}
@@ -194,6 +197,7 @@ func TestGalleryRebuildWaits(t *testing.T) {
 }
 
 func TestGalleryWrongUsage(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, nil)
 	n.save(t, "empty", " \n")
 	n.save(t, "long", strings.Repeat("ä", 1001))
@@ -245,6 +249,7 @@ func TestGalleryWrongUsage(t *testing.T) {
 }
 
 func TestGalleryHelp(t *testing.T) {
+	t.Parallel()
 	overview := succeed(t, "help", "--all")
 	for _, c := range []struct {
 		name string
@@ -274,6 +279,7 @@ func TestGalleryHelp(t *testing.T) {
 
 // A session's result shows the face search candidates.
 func TestResultShowsTheSearchResult(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID +
 		"/result": {200, map[string]any{"session": sessionID, "document": map[string]any{}, "face": map[string]any{}, "likeness": foundFaces()}}})
 	o := n.do(t, "session", "result", sessionID, "--purpose", "review")
@@ -287,6 +293,7 @@ func TestResultShowsTheSearchResult(t *testing.T) {
 // On a real node, a face is verified, found, blocked and then no longer found, and is never stored in the
 // clear.
 func TestGalleryOfANode(t *testing.T) {
+	t.Parallel()
 	const why = "Kanarienvogel reichte am 3. Maerz einen falschen Pass ein"
 	var c cage
 	c.biometric(t, obama2)

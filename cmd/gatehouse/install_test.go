@@ -11,6 +11,7 @@ import (
 
 // Installing into an image works as for an administrator, with the system's own tools.
 func TestInstallIntoAnImage(t *testing.T) {
+	t.Parallel()
 	for _, tool := range []string{"systemctl", "systemd-sysusers"} {
 		if _, err := exec.LookPath(tool); err != nil || os.Getuid() != 0 {
 			t.Skip("it needs systemd's tools, and root")
@@ -49,6 +50,7 @@ func TestInstallIntoAnImage(t *testing.T) {
 }
 
 func TestDoctor(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	file := saveFile(t, "gatehouse.yaml", []byte("data: "+dir+"\nlisten: 127.0.0.1:0\n"))
 	type checks struct {
@@ -90,6 +92,7 @@ func TestDoctor(t *testing.T) {
 
 // The flags of the restore are no settings of the node, and must reach the installer as they are.
 func TestInstallRestoreNamesAMissingFolder(t *testing.T) {
+	t.Parallel()
 	if _, err := os.Stat("/etc/gatehouse"); err == nil {
 		t.Skip("this server has an installation of its own")
 	}
@@ -98,6 +101,7 @@ func TestInstallRestoreNamesAMissingFolder(t *testing.T) {
 }
 
 func TestInstallRestoreRefusesWrongUsage(t *testing.T) {
+	t.Parallel()
 	for want, args := range map[string]string{
 		"--until needs --restore": "--until 2026-01-01T00:00:00Z",
 		"--keys-from":             "--restore --from /mnt/b",

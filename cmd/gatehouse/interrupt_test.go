@@ -16,6 +16,7 @@ import (
 // Ctrl-C stops a long batch. Finished results are printed, and the last line reports that the rest was
 // skipped.
 func TestInterruptedBatch(t *testing.T) {
+	t.Parallel()
 	const files = 500
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
 		t.Run(signal.String(), func(t *testing.T) {
@@ -42,6 +43,7 @@ func TestInterruptedBatch(t *testing.T) {
 
 // A command that reads from an idle pipe can be interrupted.
 func TestInterruptedWhileReading(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{
 		{"face", "inspect", obama}, {"face", "compare", obama}, {"document", "read"},
 		{"verify", "--document", passport, "--selfie"}, {"specimen", "--out", filepath.Join(t.TempDir(), "x.png"), "--portrait"},

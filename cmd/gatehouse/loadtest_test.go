@@ -11,6 +11,7 @@ import (
 
 // A load test checks the tenant's kind before it sends anything, so no real tenant is put under load.
 func TestLoadTestNeedsItsTenant(t *testing.T) {
+	t.Parallel()
 	status := map[string]any{"version": "1", "cluster": "clu_1", "node": "nod_1", "role": "leader", "audit": []any{},
 		"forwarding": []any{}, "jobs": map[string]any{"workers": 3}, "disk": map[string]any{}}
 	real := newStandIn(t, map[string]reply{"GET /v1/status": {http.StatusOK, status}})
@@ -35,6 +36,7 @@ func TestLoadTestNeedsItsTenant(t *testing.T) {
 
 // A load test runs from tenant creation to the report and the capacity estimate.
 func TestLoadTest(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	if o := s.as(t, "admin", "capacity"); o.code != 1 || !strings.Contains(o.stderr, "no verification") {
 		t.Errorf("the capacity of a node that has verified nobody: %+v", o)

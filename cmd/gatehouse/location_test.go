@@ -8,6 +8,7 @@ import (
 )
 
 func TestLocationFlagsAreChecked(t *testing.T) {
+	t.Parallel()
 	for _, c := range [][3]string{
 		{"--country", "Germany", "such as DE"}, {"--country", "DEU", "ISO 3166-1: DE"}, {"--country", "UK", "ISO 3166-1: GB"},
 		{"--country", "EU", "not a country"}, {"--country", "QQ", "not a country"},
@@ -20,6 +21,7 @@ func TestLocationFlagsAreChecked(t *testing.T) {
 }
 
 func TestDecisionsAndBundlesRecordTheirLocation(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--zone", "room 1", "--site", "Zürich", "--country", "ch")
 	s.enrol(t, "branch", "operator")
 	s.enrol(t, "audit", "auditor")

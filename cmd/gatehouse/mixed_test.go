@@ -19,11 +19,13 @@ import (
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 )
 
 // Three nodes are upgraded from the previous release and rolled back under traffic, with either release
 // leading. No acknowledged write is lost.
 func TestMixedReleases(t *testing.T) {
+	testtier.Chaos(t)
 	t.Parallel()
 	old := release(t, earlier.Version2)
 	c := formThree(t, old)

@@ -16,6 +16,7 @@ import (
 // A log that a newer release has written stops the node with its own exit
 // code, and is not skipped at the next start either.
 func TestEntryOfANewerRelease(t *testing.T) {
+	t.Parallel()
 	data := filepath.Join(t.TempDir(), "data")
 	n, err := crash.Program{Binary: binary, Data: data, Log: io.Discard}.Start(t.Context())
 	if err != nil {

@@ -185,6 +185,7 @@ func (s *served) key(t *testing.T, profile string) string {
 
 // A bank's first-day workflow works, and survives a restart.
 func TestFirstDay(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	code := s.SetupCode
 	s.enrol(t, "branch", "operator")
@@ -244,6 +245,7 @@ func TestFirstDay(t *testing.T) {
 // A node's memory holds keys and pictures, so it is excluded from core dumps and unreadable by the user's
 // other processes.
 func TestMemoryIsKeptToItself(t *testing.T) {
+	t.Parallel()
 	dir, err := publicDir()
 	if err != nil {
 		t.Fatal(err)

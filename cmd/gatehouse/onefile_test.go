@@ -22,6 +22,7 @@ var (
 const megabyte = 1_000_000
 
 func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
+	t.Parallel()
 	st, err := os.Stat(binary)
 	if err != nil {
 		t.Fatal(err)
@@ -55,6 +56,7 @@ func TestOneFileNeedsTheCLibraryAlone(t *testing.T) {
 }
 
 func TestLeastCLibraryIsTold(t *testing.T) {
+	t.Parallel()
 	v := one[struct {
 		Min   string `json:"libc_min"`
 		Alone string `json:"libc_min_alone"`
@@ -73,6 +75,7 @@ func TestLeastCLibraryIsTold(t *testing.T) {
 // RHEL 8 has what every embedded library needs: glibc 2.28 and the C++ library of GCC 8. The program itself
 // needs the build machine's glibc, unless 'make release' built it, which rejects newer requirements.
 func TestLibrariesRunOnOldServers(t *testing.T) {
+	t.Parallel()
 	told := one[struct {
 		Files map[string]string `json:"libc_files"`
 	}](t, succeed(t, "version", "--json")).Files
@@ -160,6 +163,7 @@ func openELF(t *testing.T, name string) *elf.File {
 // memory where /proc is mounted (there is no /tmp then to fall back on), and
 // else from a directory in /tmp, which is left empty.
 func TestRunsOnTheCLibraryAlone(t *testing.T) {
+	t.Parallel()
 	for _, r := range []struct {
 		name string
 		dirs []string
@@ -257,7 +261,10 @@ func copyFile(t *testing.T, from, to string) {
 	}
 	b, err := os.ReadFile(from)
 	if err == nil {
+		// A process that another test forks meanwhile would inherit the open file, which could then not be executed.
+		syscall.ForkLock.RLock()
 		err = os.WriteFile(to, b, 0o755)
+		syscall.ForkLock.RUnlock()
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 const sessionID, subjectID = "ses_06c2t0e6o1qk5f3b2a1s9d8f7g", "sub_06c2t0e6o1qk5f3b2a1s9d8f7g"
 
 func TestOnlineHelp(t *testing.T) {
+	t.Parallel()
 	overview := succeed(t, "help", "--all")
 	for _, c := range []struct {
 		name string
@@ -89,6 +90,7 @@ func TestOnlineHelp(t *testing.T) {
 }
 
 func TestOnlineWrongUsage(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, nil)
 	for _, c := range []struct{ args, says string }{
 		{"setup", "--code CODE"},
@@ -203,6 +205,7 @@ func TestOnlineWrongUsage(t *testing.T) {
 
 // The longest name wins: no wrong word makes 'seal status' seal.
 func TestLongestNameWins(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"GET /v1/seal": {200, map[string]any{"sealed": false, "slots": []any{}}}})
 	if o := n.do(t, "seal", "status"); o.code != 0 || n.last(t).request != "GET /v1/seal" {
 		t.Errorf("%+v: %s", o, n.last(t).request)
@@ -213,6 +216,7 @@ func TestLongestNameWins(t *testing.T) {
 }
 
 func TestProblemsBecomeExitCodes(t *testing.T) {
+	t.Parallel()
 	for status, code := range map[int]int{400: 3, 401: 4, 403: 4, 404: 3, 408: 1, 409: 3, 410: 3, 413: 3, 415: 3, 422: 3, 429: 5, 500: 1, 503: 5, 507: 1} {
 		n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID: refusalOf(status)})
 		o := n.do(t, "session", "get", sessionID, "--json")
@@ -226,6 +230,7 @@ func TestProblemsBecomeExitCodes(t *testing.T) {
 }
 
 func TestANodeThatIsNotThere(t *testing.T) {
+	t.Parallel()
 	address := testport.Reserve(t)
 	n := newStandIn(t, nil)
 	n.do(t, "status", "--server", "https://"+address, "--json").fails(t, 5, "", address, "check the address")
@@ -236,6 +241,7 @@ func TestANodeThatIsNotThere(t *testing.T) {
 
 // A refused profile is reported with the reason and the file.
 func TestProfilesRefused(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
 	n.save(t, "open.json", n.profile(apiKey))
 	if err := os.Chmod(n.path("open.json"), 0o640); err != nil {
@@ -262,6 +268,7 @@ func TestProfilesRefused(t *testing.T) {
 
 // The profile is found in its default locations, and can be overridden.
 func TestProfileIsFound(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"GET /v1/status": {200, map[string]any{"version": "1"}}})
 	n.save(t, "other-key", "gh_other\n")
 	home := t.TempDir()
@@ -304,6 +311,7 @@ func TestProfileIsFound(t *testing.T) {
 
 // Without a valid credential, the error names the flags to use, not the HTTP header.
 func TestACredentialIsMissing(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"GET /v1/status": {401,
 		map[string]any{"type": "urn:gatehouse:problem:unauthorized", "title": "A credential is required", "status": 401,
 			"detail": "the credential is unknown or was revoked", "next": "send 'Authorization: Bearer gh_…'"}}})
@@ -319,6 +327,7 @@ var enrolledReply = reply{201, map[string]any{"tenant": "ten_1", "key": "gh_new"
 
 // An API key is written once, to a file that only its owner can read, and nowhere else.
 func TestEnrolling(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/setup": enrolledReply, "POST /v1/tenants": enrolledReply, "POST /v1/clients": enrolledReply})
 	for _, c := range []struct{ name, args, flag string }{
 		{"setup", "setup --server " + n.URL + " --ca " + n.path("ca.pem") + " --code AAAA-BBBB", "--profile"},
@@ -370,6 +379,7 @@ func TestEnrolling(t *testing.T) {
 
 // Nothing is left of a profile whose key was refused.
 func TestARefusedSetupLeavesNothing(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/setup": refusalOf(401)})
 	to := filepath.Join(t.TempDir(), "client.json")
 	gatehouse(t, "setup", "--server", n.URL, "--ca", n.path("ca.pem"), "--code", "x", "--profile", to, "--json").fails(t, 4, "", "detail of 401")

@@ -7,6 +7,7 @@ import (
 
 // What each command sends, and what it prints.
 func TestPolicyCommands(t *testing.T) {
+	t.Parallel()
 	counts := reply{200, map[string]any{"version": 2, "document": "format: 1\r\n# a\tb", "current": 2, "since": at, "revision": 7, "approved_by": "cli_2",
 		"waiting": map[string]any{"change": 9, "version": 3, "proposed_by": "cli_1", "proposed_at": at},
 		"earlier": []any{map[string]any{"version": 1, "created_at": at, "created_by": "cli_1"}}}}
@@ -57,6 +58,7 @@ func TestPolicyCommands(t *testing.T) {
 
 // Every mistake in a file has a line of its own.
 func TestPolicyMistakes(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t,
 		map[string]reply{"POST /v1/rules": {422, map[string]any{"type": "urn:gatehouse:problem:bad-document", "title": "x", "status": 422, "detail": "x",
 			"mistakes": []any{map[string]any{"line": 3, "column": 5, "text": "unknown signal"}, map[string]any{"text": "no rules"}}}}})

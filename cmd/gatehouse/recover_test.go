@@ -12,6 +12,7 @@ import (
 )
 
 func TestRecoverWrongUsage(t *testing.T) {
+	t.Parallel()
 	out := succeed(t, "help", "data", "recover")
 	for _, w := range []string{"NEVER START A LOST NODE AGAIN", "--peers FILE", "--approved-by CODE", "Example:\n"} {
 		if !strings.Contains(out, w) {

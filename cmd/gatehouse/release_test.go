@@ -20,6 +20,7 @@ import (
 	"gatehouse/store/disk/killpoint"
 	"gatehouse/store/earlier"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 )
 
 // signingKey is a release signing key.
@@ -153,6 +154,7 @@ func (o outcome) refuses(t *testing.T, code int, words ...string) {
 
 // A bad release is refused before anything changes.
 func TestAReleaseIsRefused(t *testing.T) {
+	t.Parallel()
 	program := filepath.Join(t.TempDir(), "gatehouse")
 	saved(t, program, []byte("#!/bin/sh\nexit 1\n"))
 	root := t.TempDir()
@@ -196,6 +198,7 @@ func TestAReleaseIsRefused(t *testing.T) {
 }
 
 func TestUpgradeWrongUsage(t *testing.T) {
+	t.Parallel()
 	for line, says := range map[string]string{
 		"upgrade xyz":     "upgrade stage, upgrade apply, upgrade status, upgrade back",
 		"bundle verify":   "FILE",
@@ -218,6 +221,7 @@ func TestUpgradeWrongUsage(t *testing.T) {
 
 // One node goes to the next release and back, by the commands that an operator runs.
 func TestUpgradeOfANode(t *testing.T) {
+	t.Parallel()
 	next := filepath.Join(onDisk(t), "gatehouse")
 	if err := build(next, "7.1.0"); err != nil {
 		t.Fatal(err)
@@ -248,6 +252,7 @@ func TestUpgradeOfANode(t *testing.T) {
 // Three nodes are upgraded from the previous release and rolled back with the operator's commands, under
 // traffic. The command is killed midway.
 func TestUpgradeFromTheRelease(t *testing.T) {
+	testtier.Chaos(t)
 	t.Parallel()
 	old := release(t, earlier.Version4)
 	c := formThree(t, old)
@@ -312,6 +317,7 @@ func TestUpgradeFromTheRelease(t *testing.T) {
 // The power fails at each step of staging a release. The running release is untouched, and repeating the
 // command completes the staging.
 func TestStagingIsCutOff(t *testing.T) {
+	testtier.Chaos(t)
 	t.Parallel()
 	program := filepath.Join(onDisk(t), "gatehouse")
 	if err := build(program, "7.0.0", "-tags", "killpoints"); err != nil {

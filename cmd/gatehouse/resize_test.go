@@ -11,6 +11,7 @@ import (
 
 // A resize lasts until the restart and says so. A change in the configuration file is applied by SIGHUP.
 func TestResizeAndReload(t *testing.T) {
+	t.Parallel()
 	s, file := serve(t), filepath.Join(t.TempDir(), "gatehouse.yaml")
 	s.stop(t)
 	saved(t, file, []byte("workers: 1\n"))
@@ -43,6 +44,7 @@ func TestResizeAndReload(t *testing.T) {
 }
 
 func TestEarlierReleaseGetsAdviceToUpgrade(t *testing.T) {
+	t.Parallel()
 	refusal := func(status int, kind string) reply {
 		return reply{status, map[string]any{"type": "urn:gatehouse:problem:" + kind, "status": status, "detail": "not known", "next": "see /v1/openapi.yaml"}}
 	}

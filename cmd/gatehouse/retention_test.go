@@ -7,6 +7,7 @@ import (
 
 // What each command sends, and what it prints.
 func TestRetentionCommands(t *testing.T) {
+	t.Parallel()
 	five, two := map[string]any{"pictures": 60, "templates": 60, "results": 60}, map[string]any{"pictures": 24, "templates": 18, "results": 60}
 	proposed := reply{200, map[string]any{"periods": five, "proposal": map[string]any{"periods": two, "proposed_by": "cli_1", "proposed_at": at}}}
 	held := map[string]any{"held": subjectID, "subject": subjectID, "created_by": "cli_1", "created_at": at, "reason": "4 Js 17/26 \x1b[2J"}

@@ -52,6 +52,7 @@ type sealedServers struct {
 
 // With three servers in the profile, all sealed ones are unsealed, and each is named.
 func TestUnsealAllServers(t *testing.T) {
+	t.Parallel()
 	open := sealStandIn(t, false, "slt_a", refusalOf(http.StatusConflict))
 	sealed := []*standIn{sealStandIn(t, true, "slt_b", reply{200, sealOf(false, "slt_b")}), sealStandIn(t, true, "slt_c", reply{200, sealOf(false, "slt_c")})}
 	profile := together(t, open.URL, sealed[0].URL, sealed[1].URL)
@@ -73,6 +74,7 @@ func TestUnsealAllServers(t *testing.T) {
 
 // A server that refuses or is unreachable is reported, and the others are still sealed.
 func TestSealAllServers(t *testing.T) {
+	t.Parallel()
 	well := sealStandIn(t, false, "slt_a", reply{200, sealOf(true, "slt_a")})
 	refuses := sealStandIn(t, false, "slt_b", refusalOf(http.StatusForbidden))
 	away := sealStandIn(t, false, "slt_c", reply{})
@@ -98,6 +100,7 @@ func TestSealAllServers(t *testing.T) {
 
 // A slot is removed from the node that has it.
 func TestRemoveASlotOfOneServer(t *testing.T) {
+	t.Parallel()
 	first, second := sealStandIn(t, false, "slt_a", reply{200, sealOf(false, "slt_a")}), sealStandIn(t, false, "slt_b", reply{200, sealOf(false, "slt_b")})
 	profile := together(t, first.URL, second.URL)
 	succeed(t, "seal", "remove", "slt_b", "--profile", profile)
@@ -109,6 +112,7 @@ func TestRemoveASlotOfOneServer(t *testing.T) {
 
 // Sealing one node of several warns that the others are unsealed.
 func TestSealOneOfSeveral(t *testing.T) {
+	t.Parallel()
 	n := sealStandIn(t, false, "slt_a", reply{200, sealOf(true, "slt_a")})
 	other := sealStandIn(t, false, "slt_b", reply{})
 	b, err := json.Marshal(map[string]any{"server": n.URL, "ca": n.ca(), "key": apiKey,
@@ -124,6 +128,7 @@ func TestSealOneOfSeveral(t *testing.T) {
 
 // The warning does not depend on the profile knowing the other nodes, and --json does not hide it.
 func TestSealWarnsOfOpenNodes(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/seal/close": {200, sealOf(true, "slt_a")},
 		"GET /v1/cluster": twoNodes(4, "0.3.0"), "GET /v1/status": {200, map[string]any{"node": "nod_1"}}})
 	for _, args := range [][]string{{"seal"}, {"seal", "--json"}} {

@@ -65,6 +65,7 @@ func (s *served) moveKeyFile(t *testing.T) {
 }
 
 func TestASealedNodeAnswersThreeThings(t *testing.T) {
+	t.Parallel()
 	s, shares := sealedNode(t)
 	if code, _ := s.get(t, "/livez", ""); code != http.StatusOK {
 		t.Errorf("livez: %d", code)
@@ -90,6 +91,7 @@ func TestASealedNodeAnswersThreeThings(t *testing.T) {
 }
 
 func TestUnsealByPassphrase(t *testing.T) {
+	t.Parallel()
 	s, _ := sealedNode(t)
 	s.as(t, "admin", "unseal", "--file", "--json").fails(t, 3, "", "cannot find its key file "+s.Data+".seal")
 	wrong := s.secretFile(t, "wrong", "korrekt Pferd Batterie Büroklammer")
@@ -121,6 +123,7 @@ func TestUnsealByPassphrase(t *testing.T) {
 }
 
 func TestUnsealByShares(t *testing.T) {
+	t.Parallel()
 	s, shares := sealedNode(t)
 	give := func(share string) outcome {
 		return s.as(t, "admin", "unseal", "--share-file", s.secretFile(t, "share", share), "--json")
@@ -144,6 +147,7 @@ func TestUnsealByShares(t *testing.T) {
 
 // Jobs submitted before sealing wait until the node is unsealed.
 func TestJobsOutliveTheSeal(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator")
 	const jobs = 6 // about half a second of one core each
@@ -186,6 +190,7 @@ func TestJobsOutliveTheSeal(t *testing.T) {
 }
 
 func TestSlotsComeAndGo(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator")
 	phrase := s.secretFile(t, "passphrase", passphrase)

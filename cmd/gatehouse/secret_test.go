@@ -76,6 +76,7 @@ func (p *prompts) Write(b []byte) (int, error) {
 }
 
 func TestPassphraseFromATerminal(t *testing.T) {
+	t.Parallel()
 	const passphrase = "correct horse battery staple"
 	n := newStandIn(t, map[string]reply{"POST /v1/seal/slots": {201,
 		map[string]any{"slot": map[string]any{"id": "slot2", "kind": "passphrase", "created_at": at}}}, "POST /v1/seal/open": {200, sealed(false)}})

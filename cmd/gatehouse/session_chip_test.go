@@ -13,6 +13,7 @@ import (
 
 // A specimen chip answers each session's nonce, whatever response its directory holds.
 func TestSessionWithChip(t *testing.T) {
+	t.Parallel()
 	s, dir, pictures := serve(t), t.TempDir(), t.TempDir()
 	s.enrol(t, "branch", "operator", "reviewer")
 	files, p := appliancetest.Answered(t, appliancetest.Chip(t), "0102030405060708"), appliancetest.Evidence(t)

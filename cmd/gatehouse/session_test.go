@@ -35,6 +35,7 @@ func decidedSession() map[string]any {
 
 // What each command sends, and what it prints.
 func TestSessionCommands(t *testing.T) {
+	t.Parallel()
 	const s = "/v1/sessions/" + sessionID
 	n := newStandIn(t, map[string]reply{
 		"POST /v1/sessions": {201, sessionIn("created")}, "GET /v1/sessions": {200, map[string]any{"sessions": []any{decidedSession()}, "next": "nnn"}},
@@ -126,6 +127,7 @@ func sealed(yes bool) map[string]any {
 
 // Secrets and references can be read from stdin if it is not a terminal.
 func TestFromStdin(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/seal/open": {200, sealed(false)}, "POST /v1/sessions": {201, sessionIn("created")}})
 	for args, want := range map[string]string{
 		"unseal --passphrase-file -": `{"passphrase":"a b"}`,
@@ -146,6 +148,7 @@ func TestFromStdin(t *testing.T) {
 }
 
 func TestSessionVerifySendsThePictures(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, decidedSession()}})
 	o := n.do(t, "session", "verify", "--document", passport, "--document-back", obama2, "--selfie", obama,
 		"--consent-text", "1", "--consent-channel", "web", "--wait", "5s", "--idempotency-key", "mine", "--json")
@@ -173,6 +176,7 @@ func TestSessionVerifySendsThePictures(t *testing.T) {
 }
 
 func TestSessionVerifyNamesTheFileThatTheNodeRefused(t *testing.T) {
+	t.Parallel()
 	returned := sessionIn("collecting")
 	returned["submitted_at"], returned["failure"] = at, "picture_cut_off:selfie"
 	n := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, returned}})
@@ -189,6 +193,7 @@ func TestSessionVerifyNamesTheFileThatTheNodeRefused(t *testing.T) {
 
 // Each picture that must be taken again is named with its file, and a selfie at once.
 func TestRetakesArePrinted(t *testing.T) {
+	t.Parallel()
 	face := map[string]any{"slot": "selfie", "code": "selfie.no_face", "text": "We cannot see your face.", "tries_left": 2}
 	returned := sessionIn("collecting")
 	returned["retakes"] = []any{face, map[string]any{"slot": "document_front", "code": "picture_cut_off", "text": "Send it again.", "tries_left": 1}}
@@ -207,6 +212,7 @@ func TestRetakesArePrinted(t *testing.T) {
 }
 
 func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
+	t.Parallel()
 	n := newStandIn(t, nil)
 	n.save(t, "text.jpg", "no picture")
 	n.save(t, "empty.jpg", "")
@@ -224,6 +230,7 @@ func TestPicturesAreRefusedBeforeTheyAreSent(t *testing.T) {
 }
 
 func TestSessionEvidenceIsPrivate(t *testing.T) {
+	t.Parallel()
 	picture, err := os.ReadFile(obama)
 	if err != nil {
 		t.Fatal(err)
@@ -248,6 +255,7 @@ func TestSessionEvidenceIsPrivate(t *testing.T) {
 }
 
 func TestSessionEvents(t *testing.T) {
+	t.Parallel()
 	stream := "event: session\ndata: {\"id\":\"" + sessionID + "\",\"state\":\"processing\"}\n\nevent: session\ndata: {\"id\":\"" +
 		sessionID + "\",\"state\":\"approved\"}\n\n"
 	n := newStandIn(t, map[string]reply{"GET /v1/sessions/" + sessionID + "/events": {200, stream}})
@@ -265,6 +273,7 @@ func TestSessionEvents(t *testing.T) {
 
 // If the first server cannot store pictures, the whole verification runs once on the next.
 func TestAFullServerIsPassedOver(t *testing.T) {
+	t.Parallel()
 	full := newStandIn(t, map[string]reply{"POST /v1/verifications": refusalOf(507), "PUT /v1/sessions/" + sessionID + "/evidence/selfie": refusalOf(507)})
 	roomy := newStandIn(t, map[string]reply{"POST /v1/verifications": {200, decidedSession()},
 		"PUT /v1/sessions/" + sessionID + "/evidence/selfie": {200,

@@ -14,6 +14,7 @@ import (
 
 // The newest pieces are damaged when the old site is lost. The standby's own process becomes the node.
 func TestStandbyCommands(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	data, keys, dir := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "standby")
 	s.enrol(t, "first", "platform_admin")

@@ -15,6 +15,7 @@ import (
 	"gatehouse/appliance/appliancetest/crash"
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -86,6 +87,7 @@ func TestStuckDirectory(t *testing.T) {
 
 // Three nodes of 0.3.0 stop at the same entry, and go on under this release.
 func TestStuckCluster(t *testing.T) {
+	testtier.Chaos(t)
 	t.Parallel()
 	c := formThree(t, release(t, earlier.Version4))
 	first := c.nodes[0]

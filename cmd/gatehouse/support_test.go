@@ -44,6 +44,7 @@ func (s *served) bundle(t *testing.T, args ...string) string {
 
 // A support bundle has useful contents in every node state.
 func TestSupportBundle(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	has := func(bundle string, parts ...string) {
 		t.Helper()

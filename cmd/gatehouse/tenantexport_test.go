@@ -14,6 +14,7 @@ import (
 
 // This follows docs/operations/tenants.md#export-or-move-a-tenant. The node's own tenant stands for both source and target of the erasures.
 func TestExportATenant(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	want := func(o outcome, code int, text string) string {
 		t.Helper()

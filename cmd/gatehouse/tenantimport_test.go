@@ -17,6 +17,7 @@ import (
 
 // This follows the import in docs/operations/tenants.md#export-or-move-a-tenant.
 func TestImportATenant(t *testing.T) {
+	t.Parallel()
 	s, tenant := serve(t), appliancetest.UnfinishedImport
 	run := func(ok bool, want string, args ...string) {
 		t.Helper()

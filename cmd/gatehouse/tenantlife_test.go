@@ -10,6 +10,7 @@ import (
 
 // This follows docs/operations/tenants.md.
 func TestDeleteATenant(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	run := func(who string, code int, want string, args ...string) string {
 		t.Helper()

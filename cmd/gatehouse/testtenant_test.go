@@ -10,6 +10,7 @@ import (
 // This follows docs/integrate/guide.md: a test tenant, its specimens, and every outcome. Delayed outcomes are
 // covered by the API's tests, which have a fake clock.
 func TestEveryOutcomeOfATestTenant(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	if o := s.as(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")); o.code != 0 {
 		t.Fatalf("%+v", o)

@@ -6,6 +6,7 @@ import (
 )
 
 func TestTierCommands(t *testing.T) {
+	t.Parallel()
 	s, dir := serve(t), t.TempDir()
 	for _, step := range []struct {
 		args string

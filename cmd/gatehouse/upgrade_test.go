@@ -18,6 +18,7 @@ import (
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 )
 
 // release builds an earlier release from the repository's history.
@@ -50,6 +51,7 @@ func raftFiles(t *testing.T, data string) (names []string) {
 // A version 1 directory opens unchanged and can be rolled back until the version is raised. Its log is
 // migrated at the next start after that.
 func TestUpgradeFromVersion1(t *testing.T) {
+	testtier.Chaos(t)
 	t.Parallel()
 	old := release(t, earlier.Version1)
 	s := &served{dir: t.TempDir()}
@@ -128,6 +130,7 @@ func (o outcome) advises(t *testing.T, words string) {
 
 // A node whose state was finalised by a newer release says which one to install.
 func TestStateOfANewerRelease(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "--peer", testport.Reserve(t))
 	s.stop(t)
 	const newer = commands.Version + 1

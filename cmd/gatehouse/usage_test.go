@@ -11,6 +11,7 @@ import (
 )
 
 func TestHelp(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		args string
 		says []string
@@ -58,6 +59,7 @@ func flags(t *testing.T) (all []string) {
 // Scripts for earlier releases keep working: every command and flag still exists, and takes a value if it did
 // before.
 func TestFlagsOfTheReleases(t *testing.T) {
+	t.Parallel()
 	now := flags(t)
 	if *noteFlags {
 		version := one[struct{ Version string }](t, succeed(t, "version", "--json")).Version
@@ -77,6 +79,7 @@ func TestFlagsOfTheReleases(t *testing.T) {
 }
 
 func TestWrongUsage(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ args, says string }{
 		{"frobnicate", "'frobnicate'"},
 		{"--frobnicate", "'--frobnicate'"},
@@ -116,6 +119,7 @@ func TestWrongUsage(t *testing.T) {
 }
 
 func TestFlagsAfterArguments(t *testing.T) {
+	t.Parallel()
 	before := succeed(t, "face", "compare", "--json", obama, obama2)
 	for _, args := range [][]string{
 		{"face", "compare", obama, "--json", obama2}, {"face", "compare", obama, obama2, "--json"},
@@ -130,6 +134,7 @@ func TestFlagsAfterArguments(t *testing.T) {
 
 // A failure with valid inputs exits with 1 and prints the cause and the remedy.
 func TestFailures(t *testing.T) {
+	t.Parallel()
 	garbage := saveFile(t, "garbage.pack", []byte(strings.Repeat("gatehouse", 1000)))
 	missing, empty := filepath.Join(t.TempDir(), "missing.pack"), t.TempDir()
 	for _, c := range []struct {
@@ -150,6 +155,7 @@ func TestFailures(t *testing.T) {
 
 // A specimen is written whole or not at all.
 func TestNothingIsLeftBehind(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	taken := filepath.Join(dir, "taken.png")
 	if err := os.Mkdir(taken, 0o755); err != nil {

@@ -7,6 +7,7 @@ import (
 )
 
 func TestVerifyASpecimenChip(t *testing.T) {
+	t.Parallel()
 	const nonce = "0123456789abcdef"
 	page, dir := filepath.Join(t.TempDir(), "passport.png"), filepath.Join(t.TempDir(), "chip")
 	succeed(t, "specimen", "--portrait", obama, "--out", page, "--chip", dir)

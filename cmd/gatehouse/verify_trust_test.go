@@ -12,6 +12,7 @@ import (
 )
 
 func TestVerifyWithTrust(t *testing.T) {
+	t.Parallel()
 	issuer, err := testissuer.New(testissuer.Options{Seed: "imported"})
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func read(t *testing.T, p *picture.Picture) *document.Document {
@@ -32,7 +33,7 @@ func TestHiddenCharacters(t *testing.T) {
 	named, total := 0, 0
 	for i, o := range specimen.Obstructions() {
 		// The sample has each obstruction either scanned or photographed, the full sweep both.
-		for j := range enginetest.Sweep(1, 2) {
+		for j := range testtier.Sweep(1, 2) {
 			photographed := (i+j)%2 == 1
 			total++
 			seed := uint64(i)
@@ -77,7 +78,7 @@ func TestCutOffOnTheRight(t *testing.T) {
 	}
 	const pitch, margin = 2.54, 5 // MRZ dimensions in mm (Doc 9303-3, 4.4)
 	for f, width := range map[mrz.Format]float64{mrz.MRVA: 120, mrz.TD3: 125} {
-		for seed := range uint64(enginetest.Sweep(1, 3)) {
+		for seed := range uint64(testtier.Sweep(1, 3)) {
 			s := draw(t, f, seed, false)
 			for _, columns := range []float64{35.5, 36.2, 36.8} {
 				w := int((margin + columns*pitch) / width * float64(s.Image.Width))

@@ -11,6 +11,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // Upside down, a line of digits can be recognised as other digits with high confidence, as with the first seed on this day.
@@ -36,7 +37,7 @@ func TestUpsideDown(t *testing.T) {
 		return d
 	}
 	upright := passport(1000).Image
-	for i := range uint64(enginetest.Sweep(2, 100)) {
+	for i := range uint64(testtier.Sweep(2, 100)) {
 		seed := i + 1
 		s := passport(seed)
 		rotated := s.Image.Rotate(2)

@@ -14,6 +14,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 var today = time.Date(2026, 11, 24, 0, 0, 0, 0, time.UTC)
@@ -41,7 +42,7 @@ func draw(t testing.TB, f mrz.Format, seed uint64, photographed bool) *specimen.
 // reading must be exact.
 func TestReadsHundredSpecimens(t *testing.T) {
 	e := enginetest.Shared(t)
-	seeds, printed := uint64(enginetest.Sweep(8, 20)), uint64(enginetest.Sweep(2, 4))
+	seeds, printed := uint64(testtier.Sweep(8, 20)), uint64(testtier.Sweep(2, 4))
 	if testing.Short() { // the race detector is slow, and interested in concurrency alone
 		seeds = 2
 	}

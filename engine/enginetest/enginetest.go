@@ -150,12 +150,3 @@ func Cached(t testing.TB) *engine.Engine {
 	t.Helper()
 	return cached.get(t, CachedConfig)
 }
-
-// Sweep returns how many cases a test should run that repeats one check for statistical breadth: sample
-// in 'make test', and full in 'make chaos', which sets GATEHOUSE_TEST_SWEEP=full.
-func Sweep(sample, full int) int {
-	if os.Getenv("GATEHOUSE_TEST_SWEEP") == "full" {
-		return full
-	}
-	return sample
-}

@@ -35,6 +35,9 @@ func Start(trusted *x509.Certificate) (browser context.Context, stop func(), err
 		"disable-quic": true, "disable-background-networking": true, "disable-component-update": true, "disable-sync": true, "disable-dev-shm-usage": true,
 		"ignore-certificate-errors-spki-list": base64.StdEncoding.EncodeToString(key[:]),
 		"host-resolver-rules":                 "MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1",
+		// Nobody sees the browser's own pages, which take more CPU time in each window than most tests.
+		"disable-features":   "WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton",
+		"disable-extensions": true, "disable-component-extensions-with-background-pages": true,
 	} {
 		options = append(options, chromedp.Flag(name, value))
 	}

@@ -13,11 +13,11 @@ import (
 
 	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/engine/enginetest"
 	"gatehouse/engine/face"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // migration is a world whose tenant home goes through model migrations.
@@ -308,7 +308,7 @@ func (m *migration) randomMove() {
 // At every moment of any sequence of migrations, every enrolled face is found. The galleries do not see every
 // state, like those of a node that catches up.
 func TestNoGapDuringMigrations(t *testing.T) {
-	for seed := range uint64(enginetest.Sweep(6, 200)) {
+	for seed := range uint64(testtier.Sweep(6, 200)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			m := newMigration(t, seed)
 			for range 80 {

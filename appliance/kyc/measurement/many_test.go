@@ -14,6 +14,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // Concurrent callers get the same result as a single one.
@@ -28,7 +29,7 @@ func TestManyVerifications(t *testing.T) {
 		alone[i] = essence(t, verified(t, v, in))
 	}
 	var wg sync.WaitGroup
-	for i := range enginetest.Sweep(16, 64) {
+	for i := range testtier.Sweep(16, 64) {
 		wg.Go(func() {
 			r, err := v.Verify(context.Background(), evidence[i%len(evidence)])
 			if err != nil {
@@ -58,7 +59,7 @@ func TestVerificationsLeakNothing(t *testing.T) {
 		verified(t, v, in)
 	}
 	before := enginetest.Measure(t)
-	for range enginetest.Sweep(8, 64) {
+	for range testtier.Sweep(8, 64) {
 		verified(t, v, in)
 	}
 	before.CheckNoLeak(t, 4<<20)

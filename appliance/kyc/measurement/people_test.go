@@ -13,6 +13,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // sides splits a card specimen, which has both sides in one picture with the MRZ below.
@@ -160,7 +161,7 @@ func TestCopies(t *testing.T) {
 		// The sample applies each alteration to one of the two sources, the full sweep to both.
 		all := altered(from.p)
 		for j, name := range slices.Sorted(maps.Keys(all)) {
-			if (i+j)%2 < enginetest.Sweep(1, 2) {
+			if (i+j)%2 < testtier.Sweep(1, 2) {
 				copies[fmt.Sprintf("%s, %s", from.name, name)] = jpeg(t, all[name])
 			}
 		}

@@ -61,7 +61,8 @@ func fillIn(values map[string]string, text string) string {
 }
 
 func TestExampleOfTheManual(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	branch, app := n.TestTenant(t, "specimens").Key(t, access.Operator), newDevice(t, n)
 	values := map[string]string{"API_KEY": branch.Key, "PICTURE": string(approved(t))}
 	for _, m := range regexp.MustCompile("(?s)```http\n(\\w+) (.*?)\n```\n```json\n(.*?)```").FindAllStringSubmatch(readText(t, manual), -1) {
@@ -111,10 +112,11 @@ func (l *link) sealed(t *testing.T, slot string, plain *appliancetest.Body) *app
 }
 
 func TestEncryptedUploads(t *testing.T) {
+	t.Parallel()
 	if code := regexp.MustCompile("(?s)```go\n(.*?)```").FindStringSubmatch(readText(t, manual)); !strings.Contains(readText(t, "app_test.go"), code[1]) {
 		t.Error("seal is not the manual's")
 	}
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	l := newLink(t, n)
 	app, front := l.consented(t), l.path()+"/evidence/document_front"
 	damaged := l.sealed(t, "document_front", jpeg(approved(t)))
@@ -136,7 +138,8 @@ func TestEncryptedUploads(t *testing.T) {
 }
 
 func TestChipFromAnApp(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l := linkOf(t, n, n.Tenant(t).Key(t, access.Operator))
 	app := l.consented(t)
 	files := appliancetest.Answered(t, appliancetest.Chip(t), app.Do(t, "GET", l.path(), nil).Text(t, "chip_nonce"))
@@ -148,7 +151,8 @@ func TestChipFromAnApp(t *testing.T) {
 }
 
 func TestTokenIsForOneSession(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, app := newLink(t, n), newDevice(t, n)
 	wantCode(t, app.Do(t, "POST", l.url, appliancetest.JSON(`{"device_secret":"short"}`)), 400, "bad_request")
 	request := appliancetest.JSON(`{"device_secret":"0123456789abcdefghijkl"}`)
@@ -169,7 +173,8 @@ func TestTokenIsForOneSession(t *testing.T) {
 }
 
 func TestBadUploadsChangeNothing(t *testing.T) {
-	l := newLink(t, shared.Node(t))
+	t.Parallel()
+	l := newLink(t, appliancetest.NodeOf(t))
 	app, steps := l.atChallenge(t), l.path()+"/challenge/steps"
 	running := app.Do(t, "POST", l.path()+"/challenge", nil).Want(t, 200)
 	good := appliancetest.ChallengeStep(t, running, approved(t), 6)

@@ -24,6 +24,7 @@ import (
 )
 
 func TestParseBase(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		"https://id.bank.example": "https://id.bank.example", "https://id.bank.example/": "https://id.bank.example",
 		"https://[::1]:8446/a/b/": "https://[::1]:8446/a/b",
@@ -37,6 +38,7 @@ func TestParseBase(t *testing.T) {
 }
 
 func TestParseProxy(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{"10.1.0.5": "10.1.0.5/32", "10.1.0.5/24": "10.1.0.0/24", "::1": "::1/128", "0.0.0.0/0": "", "proxy": ""} {
 		if got, err := ParseProxy(text); (err != nil) != (want == "") || err == nil && got.String() != want {
 			t.Errorf("%s: %v, %v", text, got, err)
@@ -47,6 +49,7 @@ func TestParseProxy(t *testing.T) {
 func proxies() []netip.Prefix { return []netip.Prefix{netip.MustParsePrefix("10.1.0.0/24")} }
 
 func TestClientAddress(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		peer      string
 		forwarded []string
@@ -67,6 +70,7 @@ func TestClientAddress(t *testing.T) {
 }
 
 func TestLimiter(t *testing.T) {
+	t.Parallel()
 	l, now := newLimiter(quota{perSecond: 1, burst: 2, concurrent: 1}), time.Now()
 	passes := func(key string) bool {
 		release, ok := l.acquire(key, now)
@@ -95,6 +99,7 @@ func TestLimiter(t *testing.T) {
 
 // A node that has not found its cluster shows a page, and limits each customer behind a proxy by their own address.
 func TestStartingNode(t *testing.T) {
+	t.Parallel()
 	h, err := New(Config{Base: &url.URL{}, Proxies: proxies(), ToProblem: rest.ToProblem, Metrics: health.NewMetrics(""),
 		Log: slog.New(slog.DiscardHandler), Now: time.Now})
 	if err != nil {
@@ -123,6 +128,7 @@ type deadlineRecorder struct {
 func (r *deadlineRecorder) SetReadDeadline(t time.Time) error { r.deadline = t; return nil }
 
 func TestSlowBody(t *testing.T) {
+	t.Parallel()
 	w, begun := &deadlineRecorder{}, time.Now().Add(-time.Hour)
 	source := io.MultiReader(bytes.NewReader(make([]byte, 3*bodyRate)), iotest.ErrReader(os.ErrDeadlineExceeded))
 	b := &body{ReadCloser: io.NopCloser(source), control: http.NewResponseController(w), begun: begun}
@@ -134,6 +140,7 @@ func TestSlowBody(t *testing.T) {
 }
 
 func TestBufferedBodyHasATotalTime(t *testing.T) {
+	t.Parallel()
 	w, begun := &deadlineRecorder{}, time.Now().Add(-time.Hour)
 	source := io.MultiReader(bytes.NewReader(make([]byte, 300*bodyRate)), iotest.ErrReader(os.ErrDeadlineExceeded))
 	v := &visit{r: &http.Request{Header: http.Header{"Content-Type": {envelope.MediaType}}}, claim: claim{budget: &budget{}},
@@ -144,6 +151,7 @@ func TestBufferedBodyHasATotalTime(t *testing.T) {
 }
 
 func TestFieldsNeedNoBudget(t *testing.T) {
+	t.Parallel()
 	r := httptest.NewRequest("POST", "/", strings.NewReader(`{"agree":true}`))
 	r.Header.Set("Content-Type", "application/json")
 	v := &visit{r: r, claim: claim{budget: &budget{}}, body: &body{ReadCloser: r.Body, control: http.NewResponseController(&deadlineRecorder{})}}
@@ -154,6 +162,7 @@ func TestFieldsNeedNoBudget(t *testing.T) {
 }
 
 func TestOneEncryptedPictureAtATime(t *testing.T) {
+	t.Parallel()
 	r := httptest.NewRequest("PUT", "/?replace", nil)
 	r.Header.Set("Content-Type", envelope.MediaType)
 	r.SetPathValue("slot", "selfie")
@@ -170,6 +179,7 @@ type watchedBody func()
 func (f watchedBody) Read([]byte) (int, error) { f(); return 0, io.EOF }
 
 func TestStrangersBodyHoldsNoPlaceOfTheNode(t *testing.T) {
+	t.Parallel()
 	h, err := New(Config{Base: &url.URL{}, ToProblem: rest.ToProblem, Metrics: health.NewMetrics(""), Log: slog.New(slog.DiscardHandler), Now: time.Now})
 	if err != nil {
 		t.Fatal(err)
@@ -191,6 +201,7 @@ func TestStrangersBodyHoldsNoPlaceOfTheNode(t *testing.T) {
 }
 
 func TestMemoryBudget(t *testing.T) {
+	t.Parallel()
 	var all budget
 	others, mine := claim{budget: &all, held: maxBuffered - 10}, claim{budget: &all}
 	all.used.Store(others.held)
@@ -208,6 +219,7 @@ func part(name, content string) string {
 }
 
 func TestFormStopsReadingAtItsLimits(t *testing.T) {
+	t.Parallel()
 	for name, text := range map[string]string{
 		"frames": part("manifest", "{}") + strings.Repeat(part("frame", strings.Repeat("x", 1000)), 1000),
 		"header": "--b\r\nName: " + strings.Repeat("x", 1<<20),

@@ -47,7 +47,8 @@ func (l *link) passAndSubmit(t *testing.T, app *appliancetest.Device) {
 }
 
 func TestDocumentOnly(t *testing.T) {
-	l := newLink(t, shared.Node(t)).ofKind(t, state.KindDocument)
+	t.Parallel()
+	l := newLink(t, appliancetest.NodeOf(t)).ofKind(t, state.KindDocument)
 	app := l.consented(t)
 	wantCode(t, app.Do(t, "PUT", l.path()+"/evidence/selfie", jpeg(approved(t))), 400, "bad_request")
 	wantStep(t, app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(approved(t))), "document_back")
@@ -60,7 +61,8 @@ func TestDocumentOnly(t *testing.T) {
 }
 
 func TestReauthentication(t *testing.T) {
-	first := newLink(t, shared.Node(t))
+	t.Parallel()
+	first := newLink(t, appliancetest.NodeOf(t))
 	enrolled := first.ofKind(t, state.KindIdentity)
 	enrolled.passAndSubmit(t, enrolled.atChallenge(t))
 	if got := enrolled.outcome(t); got != "approved" {
@@ -95,7 +97,8 @@ func TestReauthentication(t *testing.T) {
 }
 
 func TestTooManyRequestsEndWithStaff(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	l.started(t, browser)
 	for range state.MaxTicketRequests {

@@ -55,6 +55,7 @@ func trusting(t *testing.T, cert *x509.Certificate) *http.Transport {
 }
 
 func TestOwnListenerBehindAProxy(t *testing.T) {
+	t.Parallel()
 	dir, routes := t.TempDir(), http.NewServeMux()
 	cert, proxy := newCertificate(t, dir), httptest.NewTLSServer(routes)
 	defer proxy.Close()
@@ -99,6 +100,7 @@ func TestOwnListenerBehindAProxy(t *testing.T) {
 }
 
 func TestSettingsAreChecked(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	newCertificate(t, dir)
 	cert, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")

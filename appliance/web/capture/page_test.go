@@ -20,7 +20,8 @@ func (l *link) started(t *testing.T, browser *appliancetest.Device) *appliancete
 }
 
 func TestJourneyWithoutScript(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	preview := newDevice(t, n)
 	preview.Do(t, "HEAD", l.url, nil).Want(t, 200)
@@ -69,7 +70,8 @@ func TestJourneyWithoutScript(t *testing.T) {
 }
 
 func TestLinkWorksInOneBrowser(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser, other := newLink(t, n), newBrowser(t, n), newBrowser(t, n)
 	wantPage(t, other.Do(t, "GET", l.url, nil), 200, "start")
 	l.started(t, browser)
@@ -89,7 +91,8 @@ func TestLinkWorksInOneBrowser(t *testing.T) {
 }
 
 func TestLanguageSticks(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	for _, c := range [][2]string{{"", "fr"}, {"?lang=ar", "ar"}, {"", "ar"}, {"?lang=%3Cb%3E", "ar"}} {
 		if got := find(t, browser.Do(t, "GET", l.url+c[0], nil, "Accept-Language: fr-CH"), `<html lang="(\w+)"`); got != c[1] {
@@ -99,7 +102,8 @@ func TestLanguageSticks(t *testing.T) {
 }
 
 func TestFormsOfOtherSitesAreRefused(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	l.started(t, browser)
 	for header, status := range map[string]int{
@@ -113,7 +117,8 @@ func TestFormsOfOtherSitesAreRefused(t *testing.T) {
 }
 
 func TestHeadersAndAssets(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	page := browser.Do(t, "GET", l.url, nil)
 	for name, want := range map[string]string{"Content-Security-Policy": "require-trusted-types-for 'script'", "Referrer-Policy": "no-referrer",
@@ -143,6 +148,7 @@ func TestHeadersAndAssets(t *testing.T) {
 }
 
 func TestSealedNodeOffersAnotherTry(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	l.started(t, browser)
@@ -158,7 +164,8 @@ func TestSealedNodeOffersAnotherTry(t *testing.T) {
 }
 
 func TestBackInTwoTabs(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), newBrowser(t, n)
 	post := func(path string, body *appliancetest.Body) *appliancetest.Response {
 		return browser.Do(t, "POST", l.path()+path, body)

@@ -19,7 +19,8 @@ func reachAndReload(b *tabtest.Tab, state string) {
 
 // The customer begins on a computer without a camera, and finishes on a phone without script.
 func TestEveryStateSurvivesAReload(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	l, browser := newLink(t, n), tabtest.Browser(t, n.Certificate(t))
 	computer := tabtest.Open(browser, t)
 	computer.Preload(`navigator.mediaDevices.getUserMedia = () => Promise.reject(new DOMException("", "NotFoundError"))`)

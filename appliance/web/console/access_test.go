@@ -50,7 +50,8 @@ func (p *person) try(t testing.TB, r access.Route, have map[string]string) *answ
 func isOpen(r access.Route) bool { return len(r.Roles) == 0 && !r.HasTrait(access.Own) }
 
 func TestNobodySignedIn(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	open := 0
 	for _, r := range console.Routes() {
 		a := somebody(t, n).try(t, r, nothing())
@@ -76,7 +77,8 @@ func TestNobodySignedIn(t *testing.T) {
 }
 
 func TestWrongRole(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	employed := map[string]*person{}
 	for _, r := range console.Routes() {
 		others := slices.DeleteFunc(access.Roles(), func(role access.Role) bool { return slices.Contains(r.Roles, role) })
@@ -99,7 +101,8 @@ func TestWrongRole(t *testing.T) {
 
 // Another tenant's objects appear not to exist.
 func TestOtherTenant(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	theirs := nothing()
 	theirs["case"] = specimen(t, home)
@@ -135,7 +138,8 @@ func TestOtherTenant(t *testing.T) {
 
 // Cross-site form posts and picture requests are refused.
 func TestOtherSite(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	at := specimen(t, home)
 	p := employ(t, n, home, "Anna", access.Reviewer)

@@ -11,7 +11,8 @@ import (
 
 // The audit log shows users and API clients by name, and finds their events by it.
 func TestAuditLogByActorName(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	p := employ(t, n, home, "Carl Meyer", access.Auditor)
 	employ(t, n, home, "Carl Meyer-Lind", access.Reviewer)

@@ -15,6 +15,7 @@ import (
 
 // Verifications that fail on damaged pictures raise an alarm everywhere that their tenant looks, and for no other.
 func TestAnomalyAlarm(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	home, other := n.Tenant(t), n.Tenant(t)
 	branch := home.Key(t, access.Operator)

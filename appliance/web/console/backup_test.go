@@ -13,6 +13,7 @@ import (
 
 // An administrator sets up, runs, repairs, rekeys and stops a backup without a terminal.
 func TestBackups(t *testing.T) {
+	t.Parallel()
 	const at = "/console/backups"
 	data, keys := t.TempDir()+"/data", t.TempDir()
 	if err := os.Mkdir(data, 0o700); err != nil {

@@ -17,8 +17,9 @@ import (
 
 // Compliance monitors a customer from a file and works the case. A branch system sees none of it.
 func TestMonitoredCustomer(t *testing.T) {
+	t.Parallel()
 	const name = "Viktor Drazenovic Kolobanov"
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	officer, branch := home.Key(t, access.Compliance), home.Key(t, access.Operator)
 	watch := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+name)).Want(t, 201)

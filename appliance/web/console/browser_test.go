@@ -22,7 +22,8 @@ const hostile = `"><img src=x onerror=alert(1)><script>alert(2)</script>{{.}}`
 
 // User input in any field is escaped on every page.
 func TestHostileText(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	p := employ(t, n, home, hostile, access.Roles()[1:]...)
 	picture := appliancetest.Outcome(t, "review")
@@ -64,7 +65,8 @@ func TestHostileText(t *testing.T) {
 
 // Only one of two concurrent claims succeeds. A reviewer who loses the claim keeps the typed text.
 func TestTwoReviewers(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	at := "/console/cases/" + specimen(t, home)
 	anna, ben := employ(t, n, home, "Anna", access.Reviewer), employ(t, n, home, "Ben", access.Reviewer)
@@ -118,7 +120,8 @@ func offline(b *tab, off bool) {
 
 // Under four-eyes approval, the second reviewer does not see the first one's decision.
 func TestSecondLook(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	p := appliancetest.Evidence(t)
 	home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "face", Kind: "image/jpeg", Bytes: p.Selfie},
@@ -153,7 +156,8 @@ func TestSecondLook(t *testing.T) {
 
 // Without scripts, everything works with a mouse.
 func TestBrowserWithoutScript(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	specimen(t, home)
 	b := open(t, n, employ(t, n, home, "Anna", access.Reviewer))
@@ -171,7 +175,8 @@ func TestBrowserWithoutScript(t *testing.T) {
 
 // A user with a passkey needs no password.
 func TestPasskey(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	a := home.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"name":"Paula","roles":["compliance"]}`)).Want(t, 201)
 	b := open(t, n, nil)
@@ -198,7 +203,8 @@ func TestPasskey(t *testing.T) {
 
 // Single-key shortcuts can be turned off.
 func TestSingleKeysOff(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	b := open(t, n, employ(t, n, home, "Anna", access.Roles()[1:]...))
 	b.goTo("/console/queue")

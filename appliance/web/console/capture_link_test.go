@@ -34,7 +34,8 @@ func sendsLink(t *testing.T, p *person) {
 
 // Staff send a link, replace it, and finish for a customer who asks for them before consenting.
 func TestSendLink(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	p := employ(t, n, home, "Otto", access.Operator)
 	p.get(t, newVerification).want(t, 200).has(t, sendLink)
@@ -72,7 +73,8 @@ func TestSendLink(t *testing.T) {
 
 // The page follows the customer without a reload by hand.
 func TestSendLinkInBrowser(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	p := employ(t, n, n.TestTenant(t, "specimens"), "Otto", access.Operator)
 	b := open(t, n, p)
 	b.goTo(sendLink)

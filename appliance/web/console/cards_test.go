@@ -24,6 +24,7 @@ func (hot) Health() (onnx.Health, bool) {
 }
 
 func TestCardsAreShown(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Devices = []onnx.Device{hot{}} }))
 	page := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin).get(t, "/console/cluster").want(t, 200).page
 	for _, want := range []string{"cuda:0", "not in use: temperature is 95 °C", "50 %", "2.0 GiB of 16.0 GiB"} {

@@ -57,7 +57,8 @@ func failChallenge(t *testing.T, n *appliancetest.Node, link, session string, tr
 }
 
 func TestConsoleShowsPresence(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Operator, access.Reviewer, access.TenantAdmin)
 	p.get(t, "/console/settings").want(t, 200).has(t, "remote channels: web, app, phone", "Minimum presence")
@@ -88,7 +89,8 @@ func TestConsoleShowsPresence(t *testing.T) {
 
 // The clerk sees that the tries are used up, and the reviewer sees the last one first.
 func TestChallengeInBrowser(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Operator, access.Reviewer)
 	b := open(t, n, p)
@@ -111,7 +113,8 @@ func TestChallengeInBrowser(t *testing.T) {
 }
 
 func TestRetakeAndSkippedChallenge(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	branch, p := home.Key(t, access.Operator), employ(t, n, home, "Rita Meyer", access.Reviewer)
 	made := branch.Do(t, "POST", "/v1/sessions", appliancetest.JSON(strings.Replace(appliancetest.Request("2"), "{", `{"capture":{},`, 1))).Want(t, 201)

@@ -13,7 +13,8 @@ import (
 
 // A reviewer sees what is wrong with a chip, on the case page and in the report. The branch does not.
 func TestCaseShowsTheChip(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	branch, staff := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	id := branch.Filled(t)
@@ -61,7 +62,8 @@ func TestCaseShowsTheChip(t *testing.T) {
 
 // A selfie that matches the print must not be the first thing that a reviewer sees of another person's chip.
 func TestCaseOpensOnDifferingPortraits(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	branch := home.Key(t, access.Operator)
 	id := branch.Filled(t)

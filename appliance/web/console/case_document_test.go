@@ -10,7 +10,8 @@ import (
 
 // A reviewer sees both values of a conflict, whom the branch expected, and what the decision rests on.
 func TestCaseShowsThePrintComparison(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	request := strings.Replace(appliancetest.Request(""), "{", `{"expected":{"name":"Anna <b>Eriksson"},`, 1)
 	form := appliancetest.Form(t, appliancetest.Part{Name: "session", Kind: "application/json", Bytes: []byte(request)},

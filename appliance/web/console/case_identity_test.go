@@ -11,7 +11,8 @@ import (
 
 // A reviewer enters the identity of an unscreened case with plain forms, and can then approve it.
 func TestEnterIdentity(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	officer := home.Key(t, access.Compliance)
 	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,Emeka Zoltowska")).Want(t, 201).Text(t, "waiting.id")
@@ -58,7 +59,8 @@ func TestEnterIdentity(t *testing.T) {
 
 // The browser sends the decision's note along with the identity, so that it is still there afterwards.
 func TestIdentityKeepsTheNote(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	at, p := "/console/cases/"+duplicate(t, home), employ(t, n, home, "Rita Meyer", access.Reviewer)
 	p.post(t, at+"/claim", nil).want(t, 303)

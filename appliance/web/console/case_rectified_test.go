@@ -15,6 +15,7 @@ import (
 )
 
 func TestWithRectified(t *testing.T) {
+	t.Parallel()
 	row := &command.Session{Id: "ses_a", Evidence: []*command.Evidence{
 		{Id: "evd_front", Slot: state.SlotFront}, {Id: "evd_back", Slot: state.SlotBack}, {Id: "evd_selfie", Slot: state.SlotSelfie}}}
 	for name, c := range map[string]struct {

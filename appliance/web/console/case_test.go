@@ -31,7 +31,8 @@ func duplicate(t testing.TB, of *appliancetest.Tenant) string {
 
 // A reviewer needs no mouse: take a case, look, decide, and go on with the next one.
 func TestCaseByKeys(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	first, second := duplicate(t, home), duplicate(t, home)
 	p := employ(t, n, home, "Rita Meyer", access.Reviewer)
@@ -84,7 +85,8 @@ func specimen(t testing.TB, of *appliancetest.Tenant) string {
 
 // A blocklist match is shown beside its entry and needs two reviewers. The first is not asked again.
 func TestBlockedFace(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	duplicate(t, home)
 	home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "reason", Bytes: []byte("tried stolen cards")},

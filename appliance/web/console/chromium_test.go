@@ -20,37 +20,21 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/enginetest"
 	"gatehouse/ui/chromium"
+	"gatehouse/ui/chromium/tabtest"
 )
 
-// chrome holds one browser per node, because a browser trusts only the certificate that it was started with.
-type chrome struct {
-	mu      sync.Mutex
-	running map[*appliancetest.Node]context.Context
-	stops   []func()
-}
+// browsers maps a node to its browser, which trusts only the certificate that it was started with.
+var browsers sync.Map
 
-func (c *chrome) start(t testing.TB, n *appliancetest.Node) context.Context {
+func browserOf(t testing.TB, n *appliancetest.Node) context.Context {
 	t.Helper()
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if ctx := c.running[n]; ctx != nil {
-		return ctx
+	if running, ok := browsers.Load(n); ok {
+		return running.(context.Context)
 	}
-	ctx, stop, err := chromium.Start(n.Certificate(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if c.running == nil {
-		c.running = map[*appliancetest.Node]context.Context{}
-	}
-	c.running[n], c.stops = ctx, append(c.stops, stop)
+	ctx := tabtest.Browser(t, n.Certificate(t))
+	browsers.Store(n, ctx)
+	t.Cleanup(func() { browsers.Delete(n) })
 	return ctx
-}
-
-func (c *chrome) close() {
-	for _, stop := range c.stops {
-		stop()
-	}
 }
 
 // tab is a browser tab, signed in or not.
@@ -69,7 +53,7 @@ const patience = 10 * time.Minute
 
 func open(t testing.TB, n *appliancetest.Node, p *person) *tab {
 	t.Helper()
-	ctx, cancel := chromedp.NewContext(browser.start(t, n), chromedp.WithNewBrowserContext())
+	ctx, cancel := chromedp.NewContext(browserOf(t, n), chromedp.WithNewBrowserContext())
 	b := &tab{t: t, ctx: ctx, at: "https://localhost" + n.Address()[strings.LastIndexByte(n.Address(), ':'):]}
 	t.Cleanup(func() {
 		cancel()

@@ -12,7 +12,8 @@ import (
 
 // What staff have done about a customer shows in the profile, the case and the reports.
 func TestProfileAndReportsTellAll(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	officer := home.Key(t, access.Compliance)
 	version := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,Viktor Kolobanov")).Want(t, 201).Text(t, "waiting.id")
@@ -49,7 +50,8 @@ func TestProfileAndReportsTellAll(t *testing.T) {
 }
 
 func TestProfileAndReportShowBlocklist(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	officer := home.Key(t, access.Compliance)
 	duplicate(t, home)
@@ -72,7 +74,8 @@ func TestProfileAndReportShowBlocklist(t *testing.T) {
 
 // Rescreening sends an approved customer to review, and compliance confirms the sanctions match.
 func TestProfileAndReportShowTrueMatch(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	officer, e := home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	first := home.Key(t, access.Operator).Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "K-1", e.Document, e.Selfie))

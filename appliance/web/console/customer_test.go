@@ -24,7 +24,8 @@ func (a *answer) has(t testing.TB, texts ...string) *answer {
 
 // Staff find corrected and monitored names, branch staff find none, and no log has the search text.
 func TestFindCustomers(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	officer := home.Key(t, access.Compliance)
 	of := specimen(t, home)
@@ -71,8 +72,9 @@ func TestFindCustomers(t *testing.T) {
 
 // Compliance finds a monitored customer with an open alert, and places a hold, exports and erases in a browser.
 func TestCustomerFile(t *testing.T) {
+	t.Parallel()
 	const name = "Viktor Müller Kolobanov"
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	officer := home.Key(t, access.Compliance)
 	watch := officer.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,person,"+name)).Want(t, 201)

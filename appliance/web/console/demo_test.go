@@ -15,6 +15,7 @@ import (
 const demoMark = `id="demo"`
 
 func TestDemo(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Demo = true }))
 	link := strings.TrimPrefix(n.DemoLink(), "https://"+n.Address())
 	p := somebody(t, n)
@@ -61,7 +62,8 @@ func TestDemo(t *testing.T) {
 }
 
 func TestOrdinaryNodeIsNoDemo(t *testing.T) {
-	p := somebody(t, shared.Node(t))
+	t.Parallel()
+	p := somebody(t, appliancetest.NodeOf(t))
 	p.post(t, staffing.DemoPath, url.Values{"secret": {""}}).want(t, 404)
 	if page := p.get(t, staffing.DemoPath).want(t, 404).page; strings.Contains(page, demoMark) {
 		t.Errorf("marked as a demo:\n%s", page)

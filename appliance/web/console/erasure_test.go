@@ -23,7 +23,8 @@ func (a *answer) lacks(t testing.TB, texts ...string) *answer {
 // A customer is rejected, blocked and erased. The branch learns no decider, the note does not outlive the erasure, and
 // the pages say what is left.
 func TestBlockedThenErased(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
 	p, branch := employ(t, n, home, "Carla", access.Compliance), employ(t, n, home, "Otto", access.Operator)
 	key := home.Key(t, access.Operator)

@@ -11,6 +11,7 @@ import (
 
 // TestLinks in the root checks that the sections exist.
 func TestEveryPageOfTheMenuLinksToTheManual(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	p := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin, access.TenantAdmin, access.Reviewer, access.Compliance, access.Auditor)
 	health := p.get(t, "/console/cluster").want(t, 200).has(t, `<a href="/manual/runbook.html" id="help">`)

@@ -70,6 +70,7 @@ func loopbackNode(t *testing.T) *appliancetest.Node {
 
 // Every form under Integrations works without a script, and is audited as the route table says.
 func TestIntegrations(t *testing.T) {
+	t.Parallel()
 	n := loopbackNode(t)
 	n.Clock.Stop(t) // the sign-ins must stay recent
 	t.Run("single sign-on", func(t *testing.T) { singleSignOn(t, n) })
@@ -136,6 +137,7 @@ func apiClients(t *testing.T, p *person) {
 }
 
 func TestClientFormsDuringUpgrade(t *testing.T) {
+	t.Parallel()
 	look, err := ui.New()
 	if err != nil {
 		t.Fatal(err)
@@ -251,6 +253,7 @@ func webhooks(t *testing.T, p *person) {
 
 // An administrator does each task in a browser, on pages that everybody can use.
 func TestIntegrationsInBrowser(t *testing.T) {
+	t.Parallel()
 	n := loopbackNode(t)
 	n.Clock.Stop(t)
 	b := open(t, n, employ(t, n, n.Home, "Anna Meyer", access.TenantAdmin))

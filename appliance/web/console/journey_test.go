@@ -15,7 +15,8 @@ import (
 
 // Every console action works without scripts, and is audited as the console's route table specifies.
 func TestWithoutScript(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	cases := []string{specimen(t, home), specimen(t, home), specimen(t, home), specimen(t, home)}
 	p := employ(t, n, home, "Anna Meyer", access.Roles()[1:]...)

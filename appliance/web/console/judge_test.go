@@ -15,7 +15,8 @@ import (
 
 // A customer turns out to be a PEP on two lists. Two officers accept that, in the console and without scripts.
 func TestAcceptedPEP(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	branch, officer, e := home.Key(t, access.Operator), home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	verify := func() *appliancetest.Response {

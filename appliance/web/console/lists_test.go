@@ -12,7 +12,8 @@ import (
 
 // Compliance manages the lists and judges hits, without scripts.
 func TestScreening(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	branch, e := home.Key(t, access.Operator), appliancetest.Evidence(t)
 	verify := func() string {

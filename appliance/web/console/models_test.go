@@ -13,6 +13,7 @@ import (
 
 // Two platform administrators migrate to another pack, without scripts.
 func TestModelsPage(t *testing.T) {
+	t.Parallel()
 	const at = "/console/models"
 	n := appliancetest.Start(t)
 	anna, ben := employ(t, n, n.Home, "Anna Meyer", access.PlatformAdmin), employ(t, n, n.Home, "Ben Meyer", access.PlatformAdmin)
@@ -84,6 +85,7 @@ func TestModelsPage(t *testing.T) {
 }
 
 func TestModelsAccessible(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	b := open(t, n, employ(t, n, n.Home, "Anna Meyer", access.PlatformAdmin))
 	check := func(name, path string) {

@@ -4,12 +4,14 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
 
 // No other origin may post to the console, read a response, frame a page or open a WebSocket.
 func TestOtherOriginsGetNothing(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	p := employ(t, n, n.Tenant(t), "Anna", access.Reviewer)
 	for _, origin := range []string{"Origin: null", "Origin: https://other.example"} {
 		p.post(t, "/console/sign-out", nil, origin, "Sec-Fetch-Site: cross-site").want(t, 403)

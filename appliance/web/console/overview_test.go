@@ -12,7 +12,8 @@ import (
 
 // The head of operations reads the overview, narrows it to a branch, enters the tariff and reads the cost.
 func TestOverviewAndCost(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	const branch = "Harbour <b>"
 	client := home.Key(t, access.Operator)
@@ -58,7 +59,8 @@ func TestOverviewAndCost(t *testing.T) {
 }
 
 func TestReportRangesAndMistakes(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	p := employ(t, n, home, "Olga Meyer", access.TenantAdmin)
 	tokens := regexp.MustCompile(`[\w-]{24,}`) // random, so they can hold any short word

@@ -13,6 +13,7 @@ import (
 
 // If the console has its own address, neither it nor the API is served at the other's.
 func TestAddressOfItsOwn(t *testing.T) {
+	t.Parallel()
 	var pages string
 	n := appliancetest.Open(t, appliancetest.Config(func(c *appliance.Config) { c.Console = "127.0.0.1:0" }),
 		appliancetest.Opened(func(n *appliance.Node) { pages = n.ConsoleAddress() }))
@@ -34,7 +35,8 @@ func TestAddressOfItsOwn(t *testing.T) {
 
 // CSP reports are logged without user text, and cannot flood the log.
 func TestReports(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	p := somebody(t, n)
 	n.Clock.Advance(time.Minute)
 	n.Clock.Stop(t)

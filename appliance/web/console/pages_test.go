@@ -11,7 +11,8 @@ import (
 // Everybody can use every page: on a phone, enlarged, in the dark, from right to left, and
 // with a screen reader.
 func TestAccessible(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	session := id.WithKind(id.Session, specimen(t, home))
 	customer := home.Key(t, access.Reviewer).Do(t, "GET", "/v1/sessions/"+session, nil).Text(t, "subject")
@@ -46,7 +47,8 @@ func TestAccessible(t *testing.T) {
 
 // The results of the administrators' forms are accessible, and so is the menu on a phone.
 func TestFormsAccessible(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	b := open(t, n, employ(t, n, n.TestTenant(t, "specimens"), "Anna Meyer", access.TenantAdmin))
 	n.Clock.Stop(t) // the sign-in must stay recent, however slow the browser is
 	b.goTo("/console/staff")
@@ -65,7 +67,8 @@ func TestFormsAccessible(t *testing.T) {
 
 // The pages of each role are accessible too.
 func TestAccessibleToEachRole(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	homes := map[access.Role]string{access.PlatformAdmin: "cluster", access.TenantAdmin: "overview", access.Operator: "overview",
 		access.Reviewer: "queue", access.Compliance: "queue", access.Auditor: "overview", access.Monitor: "overview"}
 	for _, role := range access.Roles() {

@@ -11,6 +11,7 @@ import (
 
 // The pages say what a change of the settings does to webhooks, and what became of each proposal.
 func TestSettingsEffects(t *testing.T) {
+	t.Parallel()
 	const hooks, settings = integrations + "/webhooks", "/console/settings"
 	n := loopbackNode(t)
 	n.Clock.Stop(t) // the sign-in must stay recent
@@ -71,7 +72,8 @@ func TestSettingsEffects(t *testing.T) {
 
 // A tenant's own reason has one label on all pages: its rule's text, or else its code.
 func TestOwnReasonLabel(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	p := employ(t, n, home, "Anna Meyer", access.Compliance)
 	const set = "format: 1\nname: bank\nversion: 1\nextends: default\n"

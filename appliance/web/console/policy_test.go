@@ -78,7 +78,8 @@ func (b *tab) sendDraft(button, script string) {
 
 // Two administrators change settings at the same time, and approve each other's changes.
 func TestSettingsForm(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	specimen(t, home)
 	const byAPI = `# agreed in March

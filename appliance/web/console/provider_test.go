@@ -104,6 +104,7 @@ func (p *person) atProvider(t *testing.T, query string) string {
 }
 
 func TestProviders(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
 		c.ProviderNetworks = egress.Networks{netip.MustParsePrefix("127.0.0.1/32")}
 	}))

@@ -16,7 +16,8 @@ import (
 
 // Reviewers find their cases in the queue, hand one over with a note, and cannot use the blocklist.
 func TestQueueAndAssignment(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	first, second := specimen(t, home), specimen(t, home)
 	anna, ben := employ(t, n, home, "Anna", access.Reviewer), employ(t, n, home, "Ben <b>", access.Reviewer)
@@ -95,7 +96,8 @@ func TestQueueAndAssignment(t *testing.T) {
 
 // Reviewers search and filter the queue, and find a case again after its decision. A refresh is audited only for new names.
 func TestQueueSearchAndDecided(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	first := specimen(t, home)
 	anna := employ(t, n, home, "Anna", access.Reviewer)
@@ -164,7 +166,8 @@ func TestQueueSearchAndDecided(t *testing.T) {
 
 // Compliance rejects a case and blocks its face in one step. The decided case shows its outcome, and its evidence for a purpose.
 func TestRejectAndBlock(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	of := duplicate(t, home)
 	at, p := "/console/cases/"+of, employ(t, n, home, "Carla", access.Compliance)
@@ -190,7 +193,8 @@ func TestRejectAndBlock(t *testing.T) {
 
 // An ordinary doubt and a screening alert each fit on one screen with their decision, and everybody can use them.
 func TestCaseOnOneScreen(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	officer, p := home.Key(t, access.Compliance), employ(t, n, home, "Carla Meyer", access.Compliance)
 	doubt, alert := specimen(t, home), home.Key(t, access.Operator).UnreadCase(t)

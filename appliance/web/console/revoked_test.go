@@ -18,6 +18,7 @@ import (
 
 // A tenant's deletion ends its console logins, API keys and unexpired access tokens with the next request.
 func TestDeletedTenantKeepsNoCredential(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port())
 	first, second := n.Home.NewKey(t, access.PlatformAdmin), n.Home.NewKey(t, access.PlatformAdmin)
 	bank := n.Tenant(t)

@@ -5,13 +5,15 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
 
 // A sealed node's pages explain why they are empty, and an administrator who is still signed in can unseal it
 // there.
 func TestSealed(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	olga, rita := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin), employ(t, n, n.Home, "Rita Meyer", access.Reviewer)
 	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	if a := rita.get(t, "/console/queue").want(t, 503); !strings.Contains(a.page, "sealed") || strings.Contains(a.page, "/console/unseal") {

@@ -10,7 +10,8 @@ import (
 )
 
 func TestSessionKinds(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")
 	p, op := employ(t, n, home, "Otto", access.Operator, access.Reviewer), home.Key(t, access.Operator)
 	start := func(kind, key string, document, selfie []byte) *answer {

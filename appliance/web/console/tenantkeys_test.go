@@ -13,6 +13,7 @@ import (
 )
 
 func TestLockedTenantIsShown(t *testing.T) {
+	t.Parallel()
 	token := hsmtest.New(t)
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.HSM, c.TenantKeyEvery = token.Config, 240*time.Millisecond }))
 	bank := n.Tenant(t)

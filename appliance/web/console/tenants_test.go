@@ -11,6 +11,7 @@ import (
 )
 
 func TestTenantsPage(t *testing.T) {
+	t.Parallel()
 	const path = "/console/tenants"
 	n := appliancetest.Start(t, appliancetest.Port())
 	bank := n.Tenant(t)

@@ -11,6 +11,7 @@ import (
 
 // An administrator sets up and disables the storage tier without a terminal.
 func TestStorageTier(t *testing.T) {
+	t.Parallel()
 	const at = "/console/backups/tier"
 	n, dir := appliancetest.Start(t), t.TempDir()
 	p := employ(t, n, n.Home, "Olga Meyer", access.PlatformAdmin)

@@ -10,8 +10,9 @@ import (
 )
 
 func TestTrustStore(t *testing.T) {
+	t.Parallel()
 	const path = "/console/settings/trust"
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	home := n.Tenant(t)
 	anna, ben := employ(t, n, home, "Anna Meyer", access.TenantAdmin), employ(t, n, home, "Ben Meyer", access.Compliance)
 	issuer, err := testissuer.New(testissuer.Options{Country: "DE", Seed: "console"})

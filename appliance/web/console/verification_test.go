@@ -58,7 +58,8 @@ func (b *tab) reach(page, condition string) {
 
 // A refused form names every mistake beside its field, keeps the text, and creates no session.
 func TestUploadMistakes(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
 	p := employ(t, n, home, "Otto", access.Operator)
 	if page := p.get(t, newVerification).want(t, 200).page; strings.Contains(page, " checked") || strings.Contains(page, " selected") {
@@ -154,7 +155,8 @@ func dailyTasks(t *testing.T, p *person, home *appliancetest.Tenant) {
 }
 
 func TestFilterByMetadata(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	create := func(product string) string {
 		return home.Key(t, access.Operator).Do(t, "POST", "/v1/sessions", appliancetest.JSON(`{"kind":"identity","metadata":{"product":"`+product+
@@ -173,7 +175,8 @@ func TestFilterByMetadata(t *testing.T) {
 
 // Staff verify a customer with a retake, and block and unblock faces, in a browser.
 func TestUploadAndBlock(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	e := appliancetest.Evidence(t)
 	p := employ(t, n, n.Tenant(t), "Clara Meyer", access.Operator, access.Compliance)
 	n.Clock.Stop(t) // the sign-in must stay recent, however slow the browser is
@@ -241,7 +244,8 @@ func TestUploadAndBlock(t *testing.T) {
 
 // The form takes the files that a reader has saved, all or none.
 func TestUploadWithChip(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home, e := n.Tenant(t), appliancetest.Evidence(t)
 	p := employ(t, n, home, "Otto", access.Operator)
 	p.get(t, newVerification).want(t, 200).has(t, `name="chip[]"`, " multiple")

@@ -14,6 +14,7 @@ import (
 )
 
 func TestWithoutCredential(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	revoked := home.NewKey(t, access.Roles()[1:]...)
 	home.Admin.Do(t, "DELETE", "/v1/clients/"+revoked.ID, nil).Want(t, 200)
@@ -63,7 +64,8 @@ func TestWithoutCredential(t *testing.T) {
 
 // A load balancer has no credential. It learns whether a node is ready, but not why.
 func TestLoadBalancer(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	balancer, monitor := n.Anonymous(), n.Home.NewKey(t, access.Monitor)
 	says := func(status int, body string) {
 		t.Helper()
@@ -84,7 +86,8 @@ func TestLoadBalancer(t *testing.T) {
 
 // Denials are audited, but unauthenticated callers cannot flood the log.
 func TestUnknownCredentialIsLogged(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	count := func() int { return appliancetest.Counts(n.Home.Admin.Leaves(t, "system"))["auth.deny"] }
 	n.Clock.Advance(time.Minute)
 	n.Clock.Stop(t)
@@ -98,7 +101,8 @@ func TestUnknownCredentialIsLogged(t *testing.T) {
 }
 
 func TestWrongRole(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	single := map[access.Role]*appliancetest.Client{}
 	for _, role := range access.Roles() {
 		single[role] = n.Home.NewKey(t, role)
@@ -141,6 +145,7 @@ func TestWrongRole(t *testing.T) {
 
 // Another tenant's objects appear not to exist.
 func TestOtherTenant(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	id := home.Key(t, access.Operator).Filled(t)
 	session := home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id, nil)
@@ -197,7 +202,8 @@ func TestOtherTenant(t *testing.T) {
 
 // A sealed node serves only liveness, seal status, unseal, the reset of HSM logins, its certificate's pins and the support routes.
 func TestSealed(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	all := n.Home.NewKey(t, access.Roles()...)
 	n.Home.Admin.Do(t, "POST", "/v1/seal/close", nil).Want(t, 200)
 	for _, r := range appliancetest.Routes() {
@@ -224,6 +230,7 @@ func TestSealed(t *testing.T) {
 
 // Every route with an action in the table audits it, with the caller, route and request.
 func TestEveryActIsInTheLog(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port())
 	all := n.Home.NewKey(t, access.Roles()...)
 	have := appliancetest.UnknownIDs()

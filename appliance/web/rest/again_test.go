@@ -21,6 +21,7 @@ func withBack(t *testing.T, front, back, selfie []byte) *appliancetest.Body {
 
 // A repeated verification matches only with exactly the same pictures.
 func TestVerificationAgainWithOtherPictures(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	p := appliancetest.Evidence(t)
 	before := sessions(t, op)
@@ -48,6 +49,7 @@ func TestVerificationAgainWithOtherPictures(t *testing.T) {
 // Of two concurrent verifications with one key and different selfies, one succeeds and the other is refused.
 // Their pictures are not mixed.
 func TestOneKeyTwoSelfiesAtOnce(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	before := sessions(t, op)

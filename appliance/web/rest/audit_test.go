@@ -93,6 +93,7 @@ func extends(t *testing.T, c *appliancetest.Client, log string, earlier *audit.C
 }
 
 func TestAuditProofs(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	op, c := home.Key(t, access.Operator), home.Key(t, access.Auditor)
 	op.Create(t)

@@ -25,6 +25,7 @@ func newSecret(t *testing.T) *bundle.Secret {
 // Only the recipient can decrypt disclosed document data, and nothing is disclosed after an erasure. The
 // bundles still verify.
 func TestDisclosures(t *testing.T) {
+	t.Parallel()
 	n, home, people := worked(t)
 	looks, c := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
 	block(t, looks, appliancetest.Evidence(t).Stranger)
@@ -98,6 +99,7 @@ func TestDisclosures(t *testing.T) {
 }
 
 func TestDisclosuresAreRefused(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	home.Key(t, access.Operator).Create(t)
 	p := part{"recipient": newSecret(t).Recipient().String()}

@@ -122,6 +122,7 @@ func entries(t *testing.T, b []byte) (all string) {
 
 // Successive exports contain every event once, in order, and each is consistent with the previous one.
 func TestExport(t *testing.T) {
+	t.Parallel()
 	n, home, _ := worked(t)
 	c := home.Key(t, access.Auditor)
 	a := newAuditor(t, c)
@@ -170,6 +171,7 @@ func TestExport(t *testing.T) {
 }
 
 func TestExportOfTheSystemLog(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	admin := n.Home.Admin
 	a := newAuditor(t, admin)
@@ -187,6 +189,7 @@ func TestExportOfTheSystemLog(t *testing.T) {
 
 // A range by time has the events whose time lies in it.
 func TestExportByTime(t *testing.T) {
+	t.Parallel()
 	_, home, _ := worked(t)
 	c := home.Key(t, access.Auditor)
 	log := everything(t, c, "tenant")
@@ -217,6 +220,7 @@ func TestExportByTime(t *testing.T) {
 }
 
 func TestExportRefuses(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	c := home.Key(t, access.Auditor)
 	home.Key(t, access.Operator).Create(t)
@@ -244,6 +248,7 @@ func TestExportRefuses(t *testing.T) {
 
 // A nonce is logged once, and a bundle without it is stale.
 func TestExportAnswersANonce(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	c := home.Key(t, access.Auditor)
 	home.Key(t, access.Operator).Create(t)
@@ -278,6 +283,7 @@ func TestExportAnswersANonce(t *testing.T) {
 
 // Exports of the same range are byte-identical, except for the time in the signature.
 func TestExportIsDeterministic(t *testing.T) {
+	t.Parallel()
 	n, home, _ := worked(t)
 	c := home.Key(t, access.Auditor)
 	first := part{}.export(t, c)
@@ -303,6 +309,7 @@ func TestExportIsDeterministic(t *testing.T) {
 
 // Concurrent exports are limited, and each that succeeds is valid.
 func TestExportsAtOnce(t *testing.T) {
+	t.Parallel()
 	_, home, _ := worked(t)
 	c := home.Key(t, access.Auditor)
 	const many = 12

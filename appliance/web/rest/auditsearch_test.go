@@ -15,6 +15,7 @@ import (
 
 // A paginated search matches a full scan, while the log grows.
 func TestAuditSearchIsAFilter(t *testing.T) {
+	t.Parallel()
 	const queries = 120
 	_, home, people := worked(t)
 	op := home.Key(t, access.Operator)
@@ -67,6 +68,7 @@ func TestAuditSearchIsAFilter(t *testing.T) {
 // Each term filters correctly. Each search is audited once, with its terms if it found anything, and never
 // with a reference.
 func TestAuditSearchIsLogged(t *testing.T) {
+	t.Parallel()
 	n, home, people := worked(t)
 	c := home.Key(t, access.Auditor)
 	log := everything(t, c, "tenant")
@@ -153,6 +155,7 @@ func TestAuditSearchIsLogged(t *testing.T) {
 }
 
 func TestAuditSearchRefuses(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	c := home.Key(t, access.Auditor)
 	home.Key(t, access.Operator).Create(t)
@@ -191,6 +194,7 @@ func TestAuditSearchRefuses(t *testing.T) {
 
 // A subject's events are found by reference until erasure, and by id afterwards too.
 func TestAuditSearchAfterErasure(t *testing.T) {
+	t.Parallel()
 	_, home, people := worked(t)
 	c, person := home.Key(t, access.Auditor), people["customer 1"]
 	_, before := query{"reference": "customer 1"}.all(t, c, func() {})
@@ -214,6 +218,7 @@ func TestAuditSearchAfterErasure(t *testing.T) {
 
 // A search covers only the caller's log. The cluster's log is for its administrators.
 func TestAuditSearchStaysWithin(t *testing.T) {
+	t.Parallel()
 	n, home, people := worked(t)
 	other := n.Tenant(t)
 	stranger := other.Key(t, access.Auditor)

@@ -44,6 +44,7 @@ func demanding(t *testing.T, c *appliancetest.Client, w *trust.Witness) *auditor
 
 // A witness's cosignature appears in later exports of the same bundle, and counts towards a policy's quorum.
 func TestCosignedBundle(t *testing.T) {
+	t.Parallel()
 	n, home, _ := worked(t)
 	c, w := home.Key(t, access.Auditor), appliancetest.Witness(t)
 	b := part{}.export(t, c)
@@ -124,6 +125,7 @@ func forged(t *testing.T, origin string, size int64, root tlog.Hash) string {
 }
 
 func TestCosignRefuses(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	op, c, w := home.Key(t, access.Operator), home.Key(t, access.Auditor), appliancetest.Witness(t)
 	op.Create(t)
@@ -168,6 +170,7 @@ func TestCosignRefuses(t *testing.T) {
 
 // While two keys overlap, pinning either one verifies. Afterwards only the new one does.
 func TestRotation(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	admin, home := n.Home.Admin, n.Home
 	c := home.Key(t, access.Auditor)

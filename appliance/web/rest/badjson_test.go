@@ -11,6 +11,7 @@ import (
 const consent = `"consent":{"text_version":"1","given_at":"2025-01-24T09:00:00Z","channel":"branch"}`
 
 func TestBadJSON(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	before := len(home.Leaves(t))
 	good := appliancetest.Request("")
@@ -97,6 +98,7 @@ func TestBadJSON(t *testing.T) {
 }
 
 func TestBadAdministration(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	list := func() string { return string(home.Admin.Do(t, "GET", "/v1/clients", nil).Want(t, 200).Body) }
 	before := list()

@@ -16,6 +16,7 @@ var (
 )
 
 func TestBadEvidence(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
@@ -68,6 +69,7 @@ type readCloser struct{ *strings.Reader }
 func (readCloser) Close() error { return nil }
 
 func TestBadForms(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	p := appliancetest.Evidence(t)
 	part := func(name, kind, body string) appliancetest.Part {
@@ -165,6 +167,7 @@ func TestBadForms(t *testing.T) {
 }
 
 func TestBadIDs(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	session := c.Create(t)
@@ -190,6 +193,7 @@ func TestBadIDs(t *testing.T) {
 }
 
 func TestBadRequests(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	id := c.Create(t)

@@ -28,6 +28,7 @@ func block(t *testing.T, c *appliancetest.Client, face []byte, pairs ...string) 
 // A face that was blocked is found by the next verification and by a search,
 // and no longer once it was removed.
 func TestBlockedFaceIsFound(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -84,6 +85,7 @@ func TestBlockedFaceIsFound(t *testing.T) {
 
 // An entry from a session has the session's face, and outlives its person.
 func TestBlockedFromASession(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -113,6 +115,7 @@ func TestBlockedFromASession(t *testing.T) {
 }
 
 func TestBlocklistIsPaged(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	rules, looks := home.Key(t, access.Compliance), home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)
@@ -158,6 +161,7 @@ func TestBlocklistIsPaged(t *testing.T) {
 
 // Reading or changing the blocklist is audited, without the reason.
 func TestBlocklistIsLogged(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	rules := home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -203,12 +207,13 @@ func TestBlocklistIsLogged(t *testing.T) {
 		t.Errorf("%v", seen)
 	}
 	log := home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/events?limit=200", nil).Want(t, 200)
-	if strings.Contains(string(log.Body), "forged") || strings.Contains(shared.Node(t).Log(), "forged") {
+	if strings.Contains(string(log.Body), "forged") || strings.Contains(appliancetest.NodeOf(t).Log(), "forged") {
 		t.Error("a log has the reason")
 	}
 }
 
 func TestBlocklistRefuses(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -244,6 +249,7 @@ func TestBlocklistRefuses(t *testing.T) {
 }
 
 func TestBlocklistOfOthers(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	rules := home.Key(t, access.Compliance)
 	entry := block(t, rules, appliancetest.Evidence(t).Stranger)
@@ -270,6 +276,7 @@ func TestBlocklistOfOthers(t *testing.T) {
 // The same request again adds nothing, and gets the same answer also when the
 // entry was removed since, and after a restart.
 func TestBlockAgain(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	rules := home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)

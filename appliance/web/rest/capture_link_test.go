@@ -12,7 +12,8 @@ import (
 )
 
 func TestCaptureLink(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	op := home.Key(t, access.Operator)
 	post := func(path, body string, headers ...string) *appliancetest.Response {
 		return op.Do(t, "POST", path, appliancetest.JSON(body), headers...)

@@ -41,7 +41,8 @@ func confirmed() map[string]string {
 // A case without a name cannot be approved once a list is active. The typed name is screened,
 // shown, exported, rescreened and erased like one that was read.
 func TestEnteredIdentity(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
 	reviewer, officer := home.Key(t, access.Reviewer), home.Key(t, access.Compliance)
 	c := unreadCase(t, home, reviewer)
@@ -113,7 +114,8 @@ func TestEnteredIdentity(t *testing.T) {
 // The hit of a typed name must be judged by compliance. Neither another name nor new pictures
 // remove it.
 func TestHitOfEnteredIdentityStays(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	reviewer, officer, op := home.Key(t, access.Reviewer), home.Key(t, access.Compliance), home.Key(t, access.Operator)
 	activateWatchList(t, officer, "w-1,person,Emeka Zoltowska")
 	c := unreadCase(t, home, reviewer)
@@ -149,7 +151,8 @@ func TestHitOfEnteredIdentityStays(t *testing.T) {
 
 // A case that was approved without a name while no list was active needs one when it is reopened.
 func TestReopenedCaseNeedsName(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	officer := home.Key(t, access.Compliance)
 	c := unreadCase(t, home, officer)
 	step(t, officer, c.ID, "decision", confirmed()).Want(t, 200)
@@ -162,6 +165,7 @@ func TestReopenedCaseNeedsName(t *testing.T) {
 
 // A typed identity is still readable after every key above it was replaced.
 func TestEnteredIdentitySurvivesKeyRotation(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) {
 		c.Renewals = keyrotation.Schedule{Every: 20 * time.Millisecond, After: 1, Pause: 1, Drain: 1}
 	}))
@@ -194,7 +198,8 @@ func TestEnteredIdentitySurvivesKeyRotation(t *testing.T) {
 
 // A customer with an open hit is not approved through another session, under another name.
 func TestHitOfAnotherSession(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	reviewer, officer, op := home.Key(t, access.Reviewer), home.Key(t, access.Compliance), home.Key(t, access.Operator)
 	activateWatchList(t, officer, "w-1,person,Emeka Zoltowska")
 	inReview := func() caseAnswer {

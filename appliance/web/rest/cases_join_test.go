@@ -11,6 +11,7 @@ import (
 
 // A customer who verifies twice while listed as a PEP has one case, whose approval covers both sessions.
 func TestCustomerHasOneCase(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)

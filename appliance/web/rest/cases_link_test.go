@@ -12,6 +12,7 @@ import (
 
 // Erasing a customer also erases the session that was approved as theirs, and no other.
 func TestSameOnFileIsLinked(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	officer := home.Key(t, access.Compliance)
 	sessions := doubtful(t, home, 2)
@@ -35,6 +36,7 @@ func TestSameOnFileIsLinked(t *testing.T) {
 // A hit takes a customer's face out of the customers. It must not pass under another name
 // because of that, neither while the case is open nor after the rejection.
 func TestListedFaceWithAnotherPassport(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	officer, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	verify := func(reference string, document []byte) *appliancetest.Response {

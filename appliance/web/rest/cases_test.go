@@ -73,6 +73,7 @@ var approve = map[string]string{"outcome": "approved", "reason": "other_on_file"
 // A reviewer decides what the rules left open. Both decisions are kept, and a client of the first API version
 // sees the effective one.
 func TestPersonDecides(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	id := doubtful(t, home, 1)[0]
 	looks, op := home.Key(t, access.Reviewer), home.Key(t, access.Operator)
@@ -159,6 +160,7 @@ func TestPersonDecides(t *testing.T) {
 
 // A blocklist match needs two reviewers, and the first vote is hidden.
 func TestTwoPeopleDecide(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	p := appliancetest.Evidence(t)
 	first, second := home.Key(t, access.Compliance), home.NewKey(t, access.Compliance, access.Auditor)
@@ -218,6 +220,7 @@ func TestTwoPeopleDecide(t *testing.T) {
 
 // Under concurrent claims, each case has one owner and is decided once.
 func TestPeopleRace(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	sessions := doubtful(t, home, 3)
 	var listed []string
@@ -281,6 +284,7 @@ func TestPeopleRace(t *testing.T) {
 
 // A lease expires, and an overdue case is audited.
 func TestLeaseEnds(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	doubtful(t, home, 1)
 	first, second := home.Key(t, access.Reviewer), home.NewKey(t, access.Reviewer)
@@ -305,6 +309,7 @@ func TestLeaseEnds(t *testing.T) {
 
 // Another selfie is asked for, and a person decides by both.
 func TestAnotherPicture(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	id := doubtful(t, home, 1)[0]
 	looks, op := home.Key(t, access.Reviewer), home.Key(t, access.Operator)
@@ -368,6 +373,7 @@ func TestAnotherPicture(t *testing.T) {
 
 // The OpenAPI description and the console list exactly the existing reasons.
 func TestReasonsAreDescribed(t *testing.T) {
+	t.Parallel()
 	doc := appliancetest.Description(t)
 	want := map[string][]any{}
 	for _, r := range review.Reasons() {

@@ -37,6 +37,7 @@ func chipVerification(t *testing.T, parts ...appliancetest.Part) *appliancetest.
 
 // A chip answers the session's nonce, outlasts a retake, decides the assurance, and is evidence like any other.
 func TestChipExchange(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	staff, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
@@ -87,6 +88,7 @@ func TestChipExchange(t *testing.T) {
 
 // A response that was recorded in one session proves nothing in another.
 func TestChipResponseOfAnotherSession(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	id := op.Filled(t)
 	op.PutChip(t, id, appliancetest.Answered(t, appliancetest.Chip(t), nonceOf(t, op, op.Create(t)))).Want(t, 200)
@@ -98,6 +100,7 @@ func TestChipResponseOfAnotherSession(t *testing.T) {
 
 // Only a correct response clears a wrong one, whether the checks or a reviewer reopened the session.
 func TestRetakeKeepsASuspectedClone(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	reviewer, p, files := home.Key(t, access.Reviewer), appliancetest.Evidence(t), appliancetest.Chip(t)
 	submit := func(id, state string) *appliancetest.Response {
@@ -148,6 +151,7 @@ func TestRetakeKeepsASuspectedClone(t *testing.T) {
 }
 
 func TestChipInOneCall(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	files := appliancetest.Chip(t)
 	verify := func(parts ...appliancetest.Part) *appliancetest.Response {
@@ -170,6 +174,7 @@ func TestChipInOneCall(t *testing.T) {
 
 // A refused upload stores nothing and uses no try.
 func TestChipRefusals(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	op, files := home.Key(t, access.Operator), appliancetest.Chip(t)
 	id := op.Create(t)

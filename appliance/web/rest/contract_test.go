@@ -19,6 +19,7 @@ import (
 )
 
 func TestDescriptionIsValid(t *testing.T) {
+	t.Parallel()
 	if err := appliancetest.Description(t).Validate(context.Background(), openapi3.EnableExamplesValidation()); err != nil {
 		t.Fatal(err)
 	}
@@ -26,6 +27,7 @@ func TestDescriptionIsValid(t *testing.T) {
 
 // The route table matches the OpenAPI description.
 func TestTableIsTheDescription(t *testing.T) {
+	t.Parallel()
 	doc := appliancetest.Description(t)
 	type operation struct {
 		id   string
@@ -64,6 +66,7 @@ func TestTableIsTheDescription(t *testing.T) {
 }
 
 func TestDescriptionIsServed(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	want, err := os.ReadFile("../../api/openapi.yaml")
 	if err != nil {
@@ -97,6 +100,7 @@ func shown(doc *openapi3.T, id string) bool {
 
 // Every example of a request is sent, in the order of the table.
 func TestExamples(t *testing.T) {
+	t.Parallel()
 	doc := appliancetest.Description(t)
 	n := appliancetest.Open(t, appliancetest.Port())
 	if day := time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC); time.Now().Before(day) {
@@ -248,6 +252,7 @@ func TestExamples(t *testing.T) {
 
 // The node returns the example problem from the description.
 func TestExampleOfAProblem(t *testing.T) {
+	t.Parallel()
 	example, ok := appliancetest.Description(t).Components.Responses["Failure"].Value.Content["application/problem+json"].Example.(map[string]any)
 	if !ok {
 		t.Fatal("no example")
@@ -266,6 +271,7 @@ func TestExampleOfAProblem(t *testing.T) {
 // Generators omit a response whose media types they do not know, and their clients then parse a download as a
 // problem. They all know application/octet-stream.
 func TestDownloadsOfferOctetStream(t *testing.T) {
+	t.Parallel()
 	downloads := 0
 	for path, item := range appliancetest.Description(t).Paths.Map() {
 		for _, o := range item.Operations() {

@@ -12,6 +12,7 @@ import (
 
 // Denials by handlers are audited too, with the same limits.
 func TestDenialsOfHandlersAreBounded(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	auditor := home.NewKey(t, access.Auditor)
 	n.Clock.Stop(t)
@@ -33,12 +34,13 @@ func TestDenialsOfHandlersAreBounded(t *testing.T) {
 
 // A client that is revoked while it waits receives nothing more.
 func TestRevokedWhileItWaits(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id
 	gone := home.NewKey(t, access.Operator)
-	res, err := shared.Node(t).Dial(t, nil).Do(gone.Request(t, "GET", path+"/events", nil))
+	res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(gone.Request(t, "GET", path+"/events", nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,6 +85,7 @@ func TestRevokedWhileItWaits(t *testing.T) {
 
 // Only a platform_admin can revoke that role, and never from its last holder.
 func TestPlatformAdminIsRevoked(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	other := n.Home.NewKey(t, access.PlatformAdmin)
 	admin := n.Home.NewKey(t, access.TenantAdmin)

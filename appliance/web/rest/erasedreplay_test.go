@@ -10,6 +10,7 @@ import (
 
 // Every idempotent request about a person gets 410 if it is repeated after their erasure.
 func TestReplayAfterErasure(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	c := home.Key(t, access.Operator, access.Reviewer, access.Compliance)
 	p := appliancetest.Evidence(t)

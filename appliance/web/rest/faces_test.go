@@ -71,6 +71,7 @@ func search(t *testing.T, c *appliancetest.Client, face []byte, pairs ...string)
 }
 
 func TestSearchFaces(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, looks := home.Key(t, access.Operator), home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)
@@ -147,6 +148,7 @@ func TestSearchFaces(t *testing.T) {
 
 // A search is audited before its response, with what was compared. So is reading a template.
 func TestSearchIsLogged(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	looks := home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -186,6 +188,7 @@ func TestSearchIsLogged(t *testing.T) {
 }
 
 func TestSearchRefuses(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, looks := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -240,6 +243,7 @@ func TestSearchRefuses(t *testing.T) {
 
 // Repeating a key repeats the search and audits it again. A different search with that key is refused.
 func TestSearchAgain(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	looks := home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)
@@ -255,6 +259,7 @@ func TestSearchAgain(t *testing.T) {
 // The result includes the search candidates from the time of the decision, for callers that may search faces,
 // while those candidates exist.
 func TestResultHasTheFaceSearch(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -295,6 +300,7 @@ func TestResultHasTheFaceSearch(t *testing.T) {
 
 // The search's limits in the description are those of the program.
 func TestSearchLimits(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	looks := home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)

@@ -35,6 +35,7 @@ func listed(t *testing.T, c *appliancetest.Client, query url.Values) (ids []stri
 }
 
 func TestFindSessions(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	const composed, decomposed = "M\u00fcller", "Mu\u0308ller"
@@ -103,6 +104,7 @@ func TestFindSessions(t *testing.T) {
 }
 
 func TestFindSessionsRefuses(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	for range 2 {

@@ -45,6 +45,7 @@ func deniedAs(t *testing.T, n *appliancetest.Node, credential, reason string) *a
 }
 
 func TestForgedTokensAreDeniedAndAudited(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -94,6 +95,7 @@ func TestForgedTokensAreDeniedAndAudited(t *testing.T) {
 
 // A key is looked up by its SHA-256, so it makes no difference how much of it is right. The test measures no time.
 func TestNearlyRightKeysAreDeniedAlike(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	secret := secretOfKey(t, op.Key)

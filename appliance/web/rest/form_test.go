@@ -15,6 +15,7 @@ import (
 
 // Gallery errors include advice.
 func TestProblemsOfAGallery(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		err  error
 		kind problem.Kind

@@ -16,6 +16,7 @@ func approval(t *testing.T, proposed *appliancetest.Response) *appliancetest.Bod
 }
 
 func TestFourEyesRefusalsSayWhy(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	one, sibling := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)
 	one.Do(t, "POST", "/v1/settings", document("format: 1\nfour_eyes: {cooling_off_hours: 1}\n")).Refused(t, "bad-document")
@@ -35,6 +36,7 @@ func TestFourEyesRefusalsSayWhy(t *testing.T) {
 }
 
 func TestListUndoWaitsForSecondPerson(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	one, other := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)
 	version := imported(t, one, "w-1,organisation,Utopia Trading").choice()
@@ -55,6 +57,7 @@ func TestListUndoWaitsForSecondPerson(t *testing.T) {
 
 // Each decision has the policy_version of the activation before it, however the rules were activated.
 func TestActivationNamesPolicyVersion(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	other := r.Key(t, access.Compliance)
 	rules := func(version int) *appliancetest.Response {
@@ -102,7 +105,8 @@ func TestActivationNamesPolicyVersion(t *testing.T) {
 }
 
 func TestLoadTenantHasNoRetention(t *testing.T) {
-	admin := shared.Node(t).TestTenant(t, "load").Admin
+	t.Parallel()
+	admin := appliancetest.NodeOf(t).TestTenant(t, "load").Admin
 	a := admin.Do(t, "PUT", "/v1/retention", appliancetest.JSON(`{"pictures":1,"templates":1,"results":60}`)).Refused(t, "forbidden")
 	if !strings.Contains(string(a.Body), "load-test tenant") {
 		t.Errorf("%s", a.Body)

@@ -60,6 +60,7 @@ func verified(t *testing.T, c *appliancetest.Client, templates int) {
 }
 
 func TestGallery(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, rules, keeps := home.Key(t, access.Operator), home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
 	p := appliancetest.Evidence(t)
@@ -99,6 +100,7 @@ func TestGallery(t *testing.T) {
 
 // A search in the HNSW index is marked as such, and reports its recall.
 func TestGraph(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, rules := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -127,6 +129,7 @@ func TestGraph(t *testing.T) {
 }
 
 func TestGalleryIsLogged(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	keeps := home.Key(t, access.TenantAdmin)
 	for range 2 { // the second starts nothing
@@ -155,6 +158,7 @@ func TestGalleryIsLogged(t *testing.T) {
 }
 
 func TestGalleryRefuses(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	keeps := home.Key(t, access.TenantAdmin)
 	for body, kind := range map[string]string{`{"graph":1}`: "bad-value", `{"tenant":"x"}`: "unknown-member", `[]`: "bad-value", `{`: "malformed"} {

@@ -13,6 +13,7 @@ import (
 // The audit log does not name the list entry of a person's hit. A disclosure does, until the
 // person is erased.
 func TestHitEntryIsErasedWithThePerson(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)

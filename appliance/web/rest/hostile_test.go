@@ -31,6 +31,7 @@ func withFileName(form *appliancetest.Body, name string) *appliancetest.Body {
 }
 
 func TestTextCannotForgeALogLine(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	all := home.Key(t, access.Roles()[1:]...)
 	logged := len(n.Log()) // other tests share the node
@@ -80,7 +81,8 @@ func TestTextCannotForgeALogLine(t *testing.T) {
 }
 
 func TestAuditCannotBeSwitchedOff(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	all := n.Home.NewKey(t, access.Roles()...)
 	for _, setting := range []string{"audit: false", "audit: {enabled: false}"} {
 		all.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\n" + setting})).Refused(t, "bad-document")
@@ -95,6 +97,7 @@ func TestAuditCannotBeSwitchedOff(t *testing.T) {
 
 // Text that an interpreter would evaluate is stored, found and returned as it was sent.
 func TestTextIsNeverEvaluated(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	all := home.Key(t, access.Operator, access.Compliance)
 	marker := filepath.Join(t.TempDir(), "marker")
@@ -115,6 +118,7 @@ func TestTextIsNeverEvaluated(t *testing.T) {
 }
 
 func TestNamesAreNeverPaths(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	all := home.Key(t, access.Roles()[1:]...)
 	outside := t.TempDir()
@@ -171,6 +175,7 @@ func (e *endless) Read(b []byte) (int, error) {
 }
 
 func TestJSONIsBounded(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	all := home.Key(t, access.Operator, access.Compliance)
 	for _, c := range []struct{ body, kind string }{
@@ -191,6 +196,7 @@ func TestJSONIsBounded(t *testing.T) {
 
 // Each body would be valid if it were unpacked.
 func TestUploadsAreNeverUnpacked(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	selfie := appliancetest.Evidence(t).Selfie
 	gzipped := func(b []byte) []byte {
@@ -220,6 +226,7 @@ func TestUploadsAreNeverUnpacked(t *testing.T) {
 }
 
 func TestPictureOfFiftyGigapixelsIsRefused(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	chunk := func(body []byte) []byte {
 		return binary.BigEndian.AppendUint32(append(binary.BigEndian.AppendUint32(nil, uint32(len(body)-4)), body...), crc32.ChecksumIEEE(body))

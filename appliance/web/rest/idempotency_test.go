@@ -35,6 +35,7 @@ func withoutHead(t *testing.T, b []byte) string {
 // For every POST with an idempotency key, the same request gets the same response, also after a restart, and
 // a different request is refused. Keys are scoped to the credential.
 func TestSameKeySameAnswer(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -138,6 +139,7 @@ func TestSameKeySameAnswer(t *testing.T) {
 }
 
 func TestBadKeys(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	for _, key := range []string{"", strings.Repeat("k", 256)} {
 		op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("")), "Idempotency-Key: "+key).Refused(t, "bad-value")
@@ -169,6 +171,7 @@ func atOnce(t *testing.T, many int, c *appliancetest.Client, path string, body *
 }
 
 func TestTheSameAtOnce(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	p := appliancetest.Evidence(t)
@@ -208,6 +211,7 @@ func TestTheSameAtOnce(t *testing.T) {
 
 // An interrupted verification is resumed.
 func TestVerificationCutOff(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationForm(t, p.Document, p.Selfie)

@@ -16,6 +16,7 @@ import (
 // These tests send what a client written from the OpenAPI description alone would send.
 
 func TestPartsInAnyOrder(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	part := func(name, kind string, b []byte) appliancetest.Part {
@@ -39,6 +40,7 @@ func TestPartsInAnyOrder(t *testing.T) {
 
 // Submitting a session again has no effect, and returns its current state.
 func TestSubmitAgain(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	id := op.Filled(t)
 	submit := "/v1/sessions/" + id + "/submit"
@@ -62,6 +64,7 @@ func TestSubmitAgain(t *testing.T) {
 
 // A problem names the field and gives advice.
 func TestFieldsAndAdvice(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
@@ -99,6 +102,7 @@ func wall(t *testing.T) []byte {
 
 // An unusable picture is named, and can be replaced.
 func TestHalfAPicture(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	p := appliancetest.Evidence(t)
 	a := op.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationForm(t, p.Document, p.Selfie[:len(p.Selfie)/2])).Want(t, 200)
@@ -115,6 +119,7 @@ func TestHalfAPicture(t *testing.T) {
 
 // Audit log requests honour idempotency keys like all others.
 func TestAuditKeysOfRequests(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	admin := n.Home.NewKey(t, access.Roles()...)
 	w := appliancetest.Witness(t)
@@ -150,6 +155,7 @@ func TestAuditKeysOfRequests(t *testing.T) {
 
 // What the description forbids is refused.
 func TestAsTheSchemaSays(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	c := home.Key(t, access.Roles()[1:]...)
 	id := c.Create(t)
@@ -161,6 +167,7 @@ func TestAsTheSchemaSays(t *testing.T) {
 
 // Callers outside the platform tenant learn nothing about other tenants.
 func TestAnotherTenantsMonitor(t *testing.T) {
+	t.Parallel()
 	n, other := tenant(t)
 	monitor := other.Key(t, access.Monitor)
 	look := func() (all string) {
@@ -193,6 +200,7 @@ func TestAnotherTenantsMonitor(t *testing.T) {
 
 // Generators name a class after its schema, and give an unnamed schema an awkward name.
 func TestEverySchemaHasAName(t *testing.T) {
+	t.Parallel()
 	b, err := json.Marshal(appliancetest.Description(t))
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 
 // Searches, exports and ids in a body reach no other tenant, and neither tenant's audit log learns of the other.
 func TestSearchesAndExportsStayInTheTenant(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	own, p := home.Key(t, access.Operator, access.Compliance), appliancetest.Evidence(t)
 	verified := own.Do(t, "POST", "/v1/verifications?wait=30s", appliancetest.VerificationFormOf(t, "customer 4711", p.Document, p.Selfie)).Want(t, 200)
@@ -57,6 +58,7 @@ func TestSearchesAndExportsStayInTheTenant(t *testing.T) {
 
 // The credential alone decides the tenant and the roles. No header, parameter or member of a body can name them.
 func TestRequestsCannotChooseTheirTenant(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	other, all := n.Tenant(t), n.Home.NewKey(t, access.Roles()...)
 	op, stranger := home.Key(t, access.Operator), other.Key(t, access.Operator)
@@ -95,6 +97,7 @@ func TestRequestsCannotChooseTheirTenant(t *testing.T) {
 
 // Two tenants that choose the same idempotency key neither get each other's response nor learn of each other's request.
 func TestIdempotencyKeysStayInTheTenant(t *testing.T) {
+	t.Parallel()
 	const key = "Idempotency-Key: order 1"
 	seen := map[string]bool{}
 	for _, reference := range []string{"customer 1", "customer 1", "customer 2"} {

@@ -14,7 +14,8 @@ import (
 
 // A sanctioned customer comes back under another name, which the rules would approve.
 func TestTrueMatchFollowsTheCustomer(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	anna, ben, op := home.Key(t, access.Compliance), home.Key(t, access.Compliance, access.Reviewer), home.Key(t, access.Operator)
 	form := appliancetest.Form(t, appliancetest.Part{Name: "list", Bytes: []byte("watch")},
 		appliancetest.Part{Name: "file", Kind: "text/csv", Bytes: []byte("id,type,name,category\nw-1,person,Emeka Zoltowska,sanctions\n")})
@@ -100,7 +101,8 @@ func TestTrueMatchFollowsTheCustomer(t *testing.T) {
 }
 
 func TestNewAlertEndsTheClaim(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	anna, op := home.Key(t, access.Compliance), home.Key(t, access.Operator)
 	form := appliancetest.VerificationFormOf(t, "customer 1", appliancetest.Outcome(t, "review"), appliancetest.Outcome(t, "approved"))
 	first := op.Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200)

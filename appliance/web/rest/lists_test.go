@@ -46,6 +46,7 @@ func (l listAnswer) choice() *appliancetest.Body {
 // A customer who matches a list goes to compliance, and is approved only after the hit is cleared. The
 // judgement is remembered.
 func TestListedPerson(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -113,6 +114,7 @@ func TestListedPerson(t *testing.T) {
 
 // Nobody compares a rejected person with a new list. If the case is reopened, it has the hit.
 func TestListedWhileRejected(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)
@@ -142,6 +144,7 @@ func TestListedWhileRejected(t *testing.T) {
 
 // A name is screened without a session.
 func TestScreenName(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	ask := func(in map[string]any) *appliancetest.Response {

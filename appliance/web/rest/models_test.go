@@ -8,7 +8,8 @@ import (
 )
 
 func TestBadPackForms(t *testing.T) {
-	admin := shared.Node(t).Home.Admin
+	t.Parallel()
+	admin := appliancetest.NodeOf(t).Home.Admin
 	part := func(name, text string) appliancetest.Part { return appliancetest.Part{Name: name, Bytes: []byte(text)} }
 	file, sum := part("file", "PK\x03\x04 and nothing else"), part("sha256", strings.Repeat("0", 64))
 	for says, parts := range map[string][]appliancetest.Part{

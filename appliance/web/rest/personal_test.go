@@ -12,6 +12,7 @@ import (
 
 // Personal data is returned only with a purpose, and only after the read is audited.
 func TestReadingIsLoggedFirst(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.Form(t, appliancetest.Part{Name: "session", Kind: "application/json", Bytes: []byte(appliancetest.Request("customer 2"))},
@@ -34,7 +35,7 @@ func TestReadingIsLoggedFirst(t *testing.T) {
 			t.Errorf("%s is in the log for what was refused", action)
 		}
 		r := looks.Request(t, "GET", path, nil, purpose, "X-Request-Id: look-"+action)
-		res, err := shared.Node(t).Dial(t, nil).Do(r)
+		res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,7 +65,7 @@ func TestReadingIsLoggedFirst(t *testing.T) {
 	}
 	log := home.Key(t, access.Auditor).Do(t, "GET", "/v1/audit/events?limit=200", nil).Want(t, 200)
 	for _, private := range []string{surname, "customer 2", a.Text(t, "document.mrz.fields.number")} {
-		if strings.Contains(string(log.Body), private) || strings.Contains(shared.Node(t).Log(), private) {
+		if strings.Contains(string(log.Body), private) || strings.Contains(appliancetest.NodeOf(t).Log(), private) {
 			t.Errorf("a log shows %q", private)
 		}
 	}
@@ -78,7 +79,7 @@ func TestReadingIsLoggedFirst(t *testing.T) {
 func blobs(t *testing.T) int {
 	t.Helper()
 	n := 0
-	err := filepath.WalkDir(filepath.Join(shared.Node(t).Data, "blobs"), func(_ string, d fs.DirEntry, err error) error {
+	err := filepath.WalkDir(filepath.Join(appliancetest.NodeOf(t).Data, "blobs"), func(_ string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {
 			n++
 		}
@@ -91,6 +92,7 @@ func blobs(t *testing.T) int {
 }
 
 func TestErase(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	before := blobs(t)
@@ -135,6 +137,7 @@ func TestErase(t *testing.T) {
 
 // The bank's reference finds a subject until it is erased.
 func TestReference(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	create := func() string {
 		return op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 3"))).Want(t, 201).Text(t, "subject")

@@ -11,6 +11,7 @@ import (
 )
 
 func TestTenantSeesNoPlatformFacts(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t)
 	other := n.Tenant(t)
 	secret, err := backup.NewSecret(rand.Reader)

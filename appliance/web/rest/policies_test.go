@@ -18,7 +18,7 @@ type simulation struct {
 
 func newSimulation(t *testing.T) *simulation {
 	t.Helper()
-	home := shared.Node(t).TestTenant(t, "specimens")
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	return &simulation{home, home.Key(t, access.TenantAdmin), home.Key(t, access.Operator), home.Key(t, access.Reviewer)}
 }
 
@@ -41,6 +41,7 @@ func document(text string) *appliancetest.Body {
 
 // An administrator tries a new threshold on past sessions, activates it, and rolls it back.
 func TestSettingsOfATenant(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	doubtful := r.comes(t, "approved", "review", "review")
 	r.comes(t, "approved", "approved", "approved")
@@ -82,6 +83,7 @@ func TestSettingsOfATenant(t *testing.T) {
 
 // An invalid rule set is refused with all its errors, and the previous one stays active.
 func TestRulesOfATenant(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	bad := "format: 1\nname: bank\nversion: 1\nextends: default\nrules:\n- {id: x, when: 'failed(\"face.mach\")', outcome: reject, reason: x, text: x}\n"
 	a := r.admin.Do(t, "POST", "/v1/rules", document(bad))
@@ -110,6 +112,7 @@ func TestRulesOfATenant(t *testing.T) {
 }
 
 func TestTwoPeopleChangeRules(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	other := r.Key(t, access.Compliance)
 	r.admin.Do(t, "POST", "/v1/settings", document("format: 1\nchanges: {second_person: true}\n")).Want(t, 200)
@@ -130,6 +133,7 @@ func TestTwoPeopleChangeRules(t *testing.T) {
 
 // Reviewers see the reasons and the counterfactual. A branch does not learn which suspicion was raised.
 func TestBranchLearnsNoSuspicion(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	full := r.comes(t, "approved", "rejected", "rejected")
 	if full.Text(t, "decision.nearest.outcome") != "review" || !strings.Contains(string(full.Body), `"signal":"face.match"`) {
@@ -151,8 +155,9 @@ func TestBranchLearnsNoSuspicion(t *testing.T) {
 }
 
 func TestQuotas(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	path := "/v1/tenants/" + r.ID + "/quota"
 	r.admin.Do(t, "PUT", path, appliancetest.JSON(`{}`)).Refused(t, "forbidden")
 	n.Home.Admin.Do(t, "PUT", path, appliancetest.JSON(`{"verifications_per_minute":1}`)).Want(t, 200)
@@ -191,6 +196,7 @@ func TestQuotas(t *testing.T) {
 // Settings define the webhooks, and undoing them restores those created through the API. A webhook added by
 // settings gets its secret by rotation.
 func TestSettingsOfWebhooks(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	r.admin.Do(t, "POST", "/v1/webhooks", appliancetest.JSON(`{"url":"https://localhost/a"}`)).Want(t, 201)
 	hooks := func() (id, all string) {

@@ -12,6 +12,7 @@ import (
 
 // queries has the description's query parameters.
 func TestQueries(t *testing.T) {
+	t.Parallel()
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(api.Description))
 	if err != nil {
 		t.Fatal(err)
@@ -37,6 +38,7 @@ func TestQueries(t *testing.T) {
 
 // The limits in the OpenAPI description match the code.
 func TestLimits(t *testing.T) {
+	t.Parallel()
 	doc, err := openapi3.NewLoader().LoadFromData([]byte(api.Description))
 	if err != nil {
 		t.Fatal(err)

@@ -26,6 +26,7 @@ func sessionAs(t *testing.T, c *appliancetest.Client, id string) (s redactedSess
 
 // An operator sees one withheld reason and no score, also after a reviewer has approved.
 func TestOperatorCannotInferTheSuspicion(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, reviewer := home.Key(t, access.Operator), home.Key(t, access.Reviewer)
 	p := appliancetest.Evidence(t)
@@ -54,6 +55,7 @@ func TestOperatorCannotInferTheSuspicion(t *testing.T) {
 
 // An approved session that a new list sends to review has a reason and a text for the customer.
 func TestLaterHitHasAReason(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, officer := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	p := appliancetest.Evidence(t)

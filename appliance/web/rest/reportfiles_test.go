@@ -16,7 +16,8 @@ import (
 
 // A real verification gives a report whose events and checkpoint are those of the audit log.
 func TestKYCReport(t *testing.T) {
-	home := shared.Node(t).Tenant(t)
+	t.Parallel()
+	home := appliancetest.NodeOf(t).Tenant(t)
 	officer, auditor := home.Key(t, access.Compliance), home.Key(t, access.Auditor)
 	activateWatchList(t, officer, "w-1,organisation,Utopia Trading")
 	officer.AwaitRescreening(t, "watch")
@@ -61,7 +62,8 @@ func TestKYCReport(t *testing.T) {
 }
 
 func TestKYCReportOfAMonitoredName(t *testing.T) {
-	officer := shared.Node(t).Tenant(t).Key(t, access.Compliance)
+	t.Parallel()
+	officer := appliancetest.NodeOf(t).Tenant(t).Key(t, access.Compliance)
 	page := officer.Do(t, "GET", "/v1/subjects/"+officer.Monitored(t)+"/report?format=html", nil, "Purpose: audit").Want(t, 200).Body
 	if !bytes.Contains(page, []byte("No identity was verified here")) || bytes.Contains(page, []byte("retention period")) {
 		t.Errorf("%s", page)
@@ -70,7 +72,8 @@ func TestKYCReportOfAMonitoredName(t *testing.T) {
 
 // The evidence has the caller's tenant alone, and no secret.
 func TestSecurityReport(t *testing.T) {
-	n := shared.Node(t)
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
 	other := n.Tenant(t)
 	other.Admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["reviewer"]}`)).Want(t, 201)
 	other.Admin.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{

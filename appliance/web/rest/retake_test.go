@@ -94,6 +94,7 @@ func unfocused(t *testing.T, jpeg []byte) []byte {
 // A selfie without a face is refused when it arrives, and so is one from too far away; the
 // third decides.
 func TestSelfieIsRefusedOnArrival(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id
@@ -132,6 +133,7 @@ func TestSelfieIsRefusedOnArrival(t *testing.T) {
 
 // A blurred document is not a mismatch: it is retaken, and the selfie is kept.
 func TestDocumentIsTakenAgain(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
@@ -157,6 +159,7 @@ func TestDocumentIsTakenAgain(t *testing.T) {
 
 // When the attempts are used up, the session goes to review.
 func TestTriesUsedUpAreReviewed(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	id := op.Create(t)
 	op.Put(t, id, "document_front", appliancetest.Evidence(t).Document).Want(t, 200)
@@ -175,6 +178,7 @@ func TestTriesUsedUpAreReviewed(t *testing.T) {
 
 // One call keeps the document although the selfie is refused.
 func TestRetakeAfterOneCall(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	p := appliancetest.Evidence(t)
 	form := appliancetest.VerificationForm(t, p.Document, faceless(t))
@@ -193,6 +197,7 @@ func TestRetakeAfterOneCall(t *testing.T) {
 
 // Two concurrent retakes use two attempts, and the later one applies.
 func TestRetakesAtOnce(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
@@ -224,6 +229,7 @@ func released(c *appliancetest.Client) *appliancetest.Client {
 
 // For a client of the first release, sessions end in review, and no selfie is refused on upload.
 func TestReleasedSession(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	old := released(op)
 	id := old.Create(t)
@@ -245,6 +251,7 @@ func TestReleasedSession(t *testing.T) {
 
 // On every route, the response fits the API version that the client knows.
 func TestReleasedAnswers(t *testing.T) {
+	t.Parallel()
 	n := appliancetest.Start(t, appliancetest.Port())
 	all := n.Home.NewKey(t, access.Roles()...)
 	session := all.Filled(t)
@@ -275,6 +282,7 @@ func TestReleasedAnswers(t *testing.T) {
 }
 
 func TestUnknownVersion(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	for _, v := range []string{"4", "1", "", "2.0", "two"} {
 		r := op.Request(t, "GET", "/v1/sessions", nil)
@@ -291,6 +299,7 @@ func TestUnknownVersion(t *testing.T) {
 
 // A poor picture does not let a customer avoid escalation to compliance.
 func TestNoRetakeBeforeCompliance(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	home.Key(t, access.Compliance).Do(t, "POST", "/v1/blocklist", appliancetest.Form(t, appliancetest.Part{Name: "reason", Bytes: []byte("tried stolen cards")},

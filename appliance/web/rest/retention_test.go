@@ -10,6 +10,7 @@ import (
 )
 
 func TestRetentionTakesTwo(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	one, other := home.Key(t, access.Compliance), home.Key(t, access.TenantAdmin)
 	put := func(c *appliancetest.Client, body string) *appliancetest.Response {
@@ -46,6 +47,7 @@ func TestRetentionTakesTwo(t *testing.T) {
 }
 
 func TestHoldsAndRelationships(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op, looks := home.Key(t, access.Operator), home.Key(t, access.Compliance)
 	session := op.Filled(t)
@@ -96,6 +98,7 @@ func TestHoldsAndRelationships(t *testing.T) {
 
 // A subject with more sessions than one log entry can erase is still fully erased before the response.
 func TestEraseManySessions(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	var all []string
 	for range 300 {

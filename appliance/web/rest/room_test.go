@@ -9,6 +9,7 @@ import (
 
 // Buffered request bodies have a memory budget, which is released afterwards.
 func TestRoomForForms(t *testing.T) {
+	t.Parallel()
 	full := errors.New("full")
 	r := &memoryBudget{limit: 10}
 	body := func(text string) *budgetedReader {

@@ -4,6 +4,7 @@ import "testing"
 
 // One client gets at most half of the slots.
 func TestPlacesAreShared(t *testing.T) {
+	t.Parallel()
 	s := newFairSemaphore(func() int { return 4 })
 	enter := func(client string, want bool) {
 		t.Helper()

@@ -20,6 +20,7 @@ import (
 const purpose = "Purpose: review"
 
 func TestLifeOfASession(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	made := op.Do(t, "POST", "/v1/sessions", appliancetest.JSON(appliancetest.Request("customer 1"))).Want(t, 201)
@@ -100,6 +101,7 @@ func TestLifeOfASession(t *testing.T) {
 }
 
 func TestEvidence(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
@@ -141,6 +143,7 @@ func TestEvidence(t *testing.T) {
 }
 
 func TestETag(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id
@@ -156,6 +159,7 @@ func TestETag(t *testing.T) {
 }
 
 func TestWait(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	id := op.Filled(t)
 	path := "/v1/sessions/" + id
@@ -181,7 +185,7 @@ func events(t *testing.T, op *appliancetest.Client, path string, first func()) [
 func eventsBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, path string, first func()) []string {
 	t.Helper()
 	r := op.Request(t, "GET", path+"/events", nil)
-	res, err := shared.Node(t).Dial(t, nil).Do(r)
+	res, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,6 +216,7 @@ func eventsBy(t *testing.T, doc *openapi3.T, op *appliancetest.Client, path stri
 }
 
 func TestEvents(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	path := "/v1/sessions/" + op.Filled(t)
 	states := events(t, op, path, func() { op.Do(t, "POST", path+"/submit", nil).Want(t, 202) })
@@ -225,6 +230,7 @@ func TestEvents(t *testing.T) {
 
 // An unusable picture is returned and can be uploaded again.
 func TestReturnedEvidence(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	p := appliancetest.Evidence(t)
 	id := op.Create(t)
@@ -259,6 +265,7 @@ func TestReturnedEvidence(t *testing.T) {
 }
 
 func TestBatch(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	request := strings.Replace(appliancetest.Request(""), `{`, `{"priority":"batch",`, 1)
 	p := appliancetest.Evidence(t)
@@ -275,6 +282,7 @@ func TestBatch(t *testing.T) {
 }
 
 func TestListIsPaged(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
 	var want, got []string
 	for range 103 {
@@ -309,8 +317,9 @@ func TestListIsPaged(t *testing.T) {
 }
 
 func TestExpiry(t *testing.T) {
+	t.Parallel()
 	_, op := operator(t)
-	n := shared.Node(t)
+	n := appliancetest.NodeOf(t)
 	id := op.Filled(t)
 	n.Clock.Advance(31 * time.Minute)
 	op.Do(t, "POST", "/v1/sessions/"+id+"/submit", nil).Refused(t, "session-expired")

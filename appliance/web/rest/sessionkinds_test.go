@@ -23,6 +23,7 @@ func wantFields(t *testing.T, a *appliancetest.Response, pairs ...string) *appli
 }
 
 func TestReauthentication(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	staff, p := home.Key(t, access.Compliance), appliancetest.Evidence(t)
 	again := func(selfie []byte) *appliancetest.Response {
@@ -66,7 +67,8 @@ func TestReauthentication(t *testing.T) {
 }
 
 func TestKindsInATestTenant(t *testing.T) {
-	home := shared.Node(t).TestTenant(t, "specimens")
+	t.Parallel()
+	home := appliancetest.NodeOf(t).TestTenant(t, "specimens")
 	op, staff, good := home.Key(t, access.Operator), home.Key(t, access.Compliance), appliancetest.Outcome(t, "approved")
 	staff.Do(t, "POST", "/v1/settings", document("format: 1\nreauthentication: {max_attempts: 2}\n")).Want(t, 200)
 	watch := staff.Do(t, "POST", "/v1/lists", appliancetest.ListForm(t, "watch", "w-1,organisation,Utopia Trading")).Want(t, 201)
@@ -116,6 +118,7 @@ func TestKindsInATestTenant(t *testing.T) {
 }
 
 func TestCancelSession(t *testing.T) {
+	t.Parallel()
 	home, op := operator(t)
 	id := op.Create(t)
 	path := "/v1/sessions/" + id

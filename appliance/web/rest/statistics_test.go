@@ -10,6 +10,7 @@ import (
 )
 
 func TestStatisticsOfARealVerification(t *testing.T) {
+	t.Parallel()
 	bank := appliancetest.Start(t).Home
 	operator, admin := bank.NewKey(t, access.Operator), bank.Admin
 	label := "/v1/clients/" + operator.ID + "/branch"

@@ -12,6 +12,7 @@ import (
 
 // A chip counts once its CSCA is approved, until a CRL revokes its signer, and only for the tenant that imported it.
 func TestChipOfAnImportedCSCA(t *testing.T) {
+	t.Parallel()
 	n, home := tenant(t)
 	other := n.Tenant(t)
 	anna, ben := home.NewKey(t, access.Compliance), home.NewKey(t, access.Compliance)

@@ -11,6 +11,7 @@ import (
 
 // With until=final, wait and events outlast a review. Without it they end there.
 func TestUntilFinal(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	s := r.comes(t, "review", "approved", "review")
 	path, of := "/v1/sessions/"+s.Text(t, "id"), s.Text(t, "case")
@@ -32,7 +33,7 @@ func TestUntilFinal(t *testing.T) {
 			answers <- a
 		}()
 	}
-	stream, err := shared.Node(t).Dial(t, nil).Do(r.op.Request(t, "GET", path+"/events?until=final", nil))
+	stream, err := appliancetest.NodeOf(t).Dial(t, nil).Do(r.op.Request(t, "GET", path+"/events?until=final", nil))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,6 +58,7 @@ func TestUntilFinal(t *testing.T) {
 
 // A reviewer who asks for new pictures ends the wait, because the branch must act.
 func TestUntilFinalEndsWithARetake(t *testing.T) {
+	t.Parallel()
 	r := newSimulation(t)
 	form := appliancetest.VerificationForm(t, appliancetest.Outcome(t, "review"), appliancetest.Outcome(t, "approved"))
 	first := r.op.Do(t, "POST", "/v1/verifications?wait=30s", form, "Idempotency-Key: k").Want(t, 200)
@@ -70,6 +72,7 @@ func TestUntilFinalEndsWithARetake(t *testing.T) {
 }
 
 func TestUnknownUntil(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	op := home.Key(t, access.Operator)
 	path := "/v1/sessions/" + op.Filled(t)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestWebhooks(t *testing.T) {
+	t.Parallel()
 	_, home := tenant(t)
 	admin := home.Admin
 	request := func(s string) *appliancetest.Body { return appliancetest.JSON(s) }

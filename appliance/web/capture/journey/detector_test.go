@@ -11,6 +11,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/specimen/head"
+	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
 )
 
@@ -49,7 +50,7 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 	}
 
 	h := newHead(t)
-	for i := range enginetest.Sweep(6, 50) {
+	for i := range testtier.Sweep(6, 50) {
 		lens := head.Camera{Width: []int{320, 180}[i%2], Height: 240, Noise: 2, Seed: uint64(i)}
 		p := h.Render(head.Pose{Yaw: float64(i*7%41 - 20), X: float64(i*13%61 - 30), Distance: float64(330 + i*29%120)}, head.Light{}, lens)
 		want, err := enginetest.Cached(t).Faces.Detect(t.Context(), p)

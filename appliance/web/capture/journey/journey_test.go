@@ -5,18 +5,18 @@ import (
 	"slices"
 	"testing"
 
-	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
 )
 
 // isStrict reports whether the machine is left to these tests, as in 'make chaos'. A challenge depends on real time, so
 // only then must the simulated customer pass it. Otherwise the tests assert what holds at any speed.
-func isStrict() bool { return enginetest.Sweep(0, 1) == 1 }
+func isStrict() bool { return testtier.IsChaos() }
 
 // A customer goes from the link to the end. On phones, the first answer to every step is lost.
 func TestJourney(t *testing.T) {
 	devices := []device{{browser.Chromium, true}, {browser.Firefox, false}, {browser.Chromium, false}, {browser.Firefox, true}}
-	for _, d := range devices[:enginetest.Sweep(2, len(devices))] {
+	for _, d := range devices[:testtier.Sweep(2, len(devices))] {
 		t.Run(d.String(), func(t *testing.T) {
 			c := newCustomer(t, d, map[bool]string{true: "losesAnswers: true"}[d.isPhone])
 			states, usedButton := c.proceed("done")
@@ -35,9 +35,7 @@ func TestJourney(t *testing.T) {
 }
 
 func TestJourneyWithoutFlashing(t *testing.T) {
-	if !isStrict() {
-		t.Skip("left to make chaos")
-	}
+	testtier.Chaos(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "")
 	c.proceed("challenge")
 	c.click("#no-flash")
@@ -51,9 +49,7 @@ func TestJourneyWithoutFlashing(t *testing.T) {
 
 // A customer who never moves uses up the tries, and goes to review.
 func TestJourneyWithoutMoving(t *testing.T) {
-	if !isStrict() {
-		t.Skip("left to make chaos")
-	}
+	testtier.Chaos(t)
 	c := newCustomer(t, device{browser.Chromium, false}, "isStill: true")
 	c.proceed("done")
 	checkSteps(t, c.takeLog())

@@ -17,7 +17,7 @@ import (
 
 	"gatehouse/cmd/gatehouse/internal/app"
 	"gatehouse/cmd/gatehouse/internal/cli"
-	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
 )
 
@@ -226,7 +226,7 @@ func TestPageAgreesWithCommand(t *testing.T) {
 	if seen := slices.Sorted(maps.Keys(codes)); !slices.Equal(seen, []float64{0, 10, 20, 21, 22, 30, 31, 32, 40, 41, 50, 60, 70}) {
 		t.Errorf("the bundles give only the codes %v", seen)
 	}
-	for _, name := range []browser.Name{browser.Chromium, browser.Firefox}[:enginetest.Sweep(1, 2)] {
+	for _, name := range []browser.Name{browser.Chromium, browser.Firefox}[:testtier.Sweep(1, 2)] {
 		for first := range browsersAtOnce {
 			t.Run(string(name), func(t *testing.T) {
 				t.Parallel()

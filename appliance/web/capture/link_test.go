@@ -2,7 +2,6 @@ package capture_test
 
 import (
 	"net/http/cookiejar"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -10,17 +9,6 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 )
-
-// shared is the node of the tests that need no settings. Each has its own tenant.
-var shared appliancetest.Shared
-
-func TestMain(m *testing.M) {
-	code := m.Run()
-	if !shared.Close() && code == 0 {
-		code = 1
-	}
-	os.Exit(code)
-}
 
 // link is a session of a test tenant, and what the branch knows of it.
 type link struct {

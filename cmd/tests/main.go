@@ -1,0 +1,43 @@
+// Command tests serves 'make test' and 'make test-full'.
+//
+//	go test -json ... | tests report FILE   show progress and failures, keep the events in FILE, and count the tests
+//	tests times FILE                        print the slowest packages and tests of that run
+//	tests full DIR...                       print the arguments for go test that select what -short leaves out
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+)
+
+func main() {
+	if err := run(os.Args[1:]); err != nil {
+		if !errors.Is(err, errFailed) { // The report has said so in its last line.
+			fmt.Fprintln(os.Stderr, "tests:", err)
+		}
+		os.Exit(1)
+	}
+}
+
+func run(args []string) error {
+	switch {
+	case len(args) == 2 && args[0] == "report":
+		f, err := os.Create(args[1])
+		if err != nil {
+			return err
+		}
+		return errors.Join(report(os.Stdout, io.TeeReader(os.Stdin, f)), f.Close())
+	case len(args) == 2 && args[0] == "times":
+		f, err := os.Open(args[1])
+		if err != nil {
+			return fmt.Errorf("%w; run make test first", err)
+		}
+		defer f.Close()
+		return printTimes(os.Stdout, f)
+	case len(args) >= 2 && args[0] == "full":
+		return printFullTier(os.Stdout, args[1:])
+	}
+	return errors.New("usage: tests report FILE | times FILE | full DIR [DIR ...]")
+}

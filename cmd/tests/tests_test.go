@@ -1,0 +1,87 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// module writes a module whose packages each have one test file, and returns its directory.
+func module(t *testing.T, packages map[string]string) string {
+	t.Helper()
+	dir := t.TempDir()
+	write := func(name, text string) {
+		name = filepath.Join(dir, name)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o755), os.WriteFile(name, []byte(text), 0o644)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	write("go.mod", "module m\n\ngo 1.26\n")
+	for name, source := range packages {
+		write(name+"/a_test.go", "package a\nimport \"testing\"\n"+source)
+	}
+	return dir
+}
+
+func TestReport(t *testing.T) {
+	run := exec.CommandContext(t.Context(), "go", "test", "-json", "-vet=off", "./...")
+	run.Dir = module(t, map[string]string{
+		"good": `func TestGood(t *testing.T) { t.Log("chatter"); t.Run("part", func(*testing.T) {}) }
+			func TestSkipped(t *testing.T) { t.Skip() }`,
+		"bad":    `func TestBad(t *testing.T) { t.Run("part", func(t *testing.T) { t.Error("the cause") }) }`,
+		"dying":  `func TestDying(t *testing.T) { go panic("in the background"); select {} }`,
+		"broken": `func TestBroken(t *testing.T) { missing() }`,
+	})
+	events, _ := run.Output()
+
+	var out strings.Builder
+	if err := report(&out, strings.NewReader(string(events))); !errors.Is(err, errFailed) {
+		t.Errorf("the report ends with %v", err)
+	}
+	for _, want := range []string{"ok  \tm/good", "the cause", "FAILED m/bad TestBad\n", "in the background", "FAILED m/dying", "undefined: missing", "FAILED m/broken\n"} {
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("the report lacks %q", want)
+		}
+	}
+	if strings.Contains(out.String(), "chatter") || !strings.HasSuffix(out.String(), "\n1 passed, 3 failed, 1 skipped\n") || t.Failed() {
+		t.Errorf("the report is:\n%s", &out)
+	}
+}
+
+func TestRunThatIsCutOffFails(t *testing.T) {
+	const passed = `{"Action":"pass","Package":"a","Test":"TestA"}` + "\n"
+	for events, want := range map[string]error{"": errFailed, passed: errFailed, passed + `{"Action":"pass","Package":"a"}`: nil} {
+		if err := report(new(strings.Builder), strings.NewReader(events)); err != want {
+			t.Errorf("%q: %v, want %v", events, err, want)
+		}
+	}
+}
+
+func TestTimes(t *testing.T) {
+	var out strings.Builder
+	err := printTimes(&out, strings.NewReader(`{"Action":"pass","Package":"a","Test":"TestQuick","Elapsed":1}
+		{"Action":"pass","Package":"a","Test":"TestSlow/part","Elapsed":2}
+		{"Action":"fail","Package":"a","Test":"TestSlow","Elapsed":3}
+		{"Action":"fail","Package":"a","Elapsed":4}`))
+	if want := "   4.0 s  a\n\n   3.0 s  a TestSlow\n   1.0 s  a TestQuick\n\n"; err != nil || out.String() != want {
+		t.Errorf("%q, %v", &out, err)
+	}
+}
+
+func TestFullTierFollowsHelpers(t *testing.T) {
+	t.Chdir(module(t, map[string]string{
+		"marked": `func TestPlain(t *testing.T) {}
+			func TestMarked(t *testing.T) { testtier.Full(t) }
+			func TestByHelper(t *testing.T) { world{}.fill() }
+			func (world) fill() { _ = rows() }
+			var rows = func() bool { return testing.Short() }`,
+		"plain": `func TestOther(t *testing.T) {}`,
+	}))
+	var out strings.Builder
+	if err := printFullTier(&out, []string{"./plain", "./marked"}); err != nil || out.String() != "-run=^(TestByHelper|TestMarked)$\n./marked\n" {
+		t.Errorf("%q, %v", &out, err)
+	}
+}
