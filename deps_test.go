@@ -38,7 +38,7 @@ var mayImport = map[string][]string{
 		"appliance/base", "cluster", "engine", "store", "ui/document"},
 	"appliance/appliancetest": {"appliance", "engine", "store"}, // starts a node for tests
 
-	"engine/enginetest": {"engine"},
+	"engine/enginetest": {"engine", "store/testtier"},
 	"ui/document":       {"", "ui/printable"}, // the fonts are among the embedded files
 
 	"ui/chromium/tabtest": {"ui", "store"},

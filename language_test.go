@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"gatehouse/store/testtier"
 )
 
 // maxColumns is the longest line in hand-written Go, with a tab as four columns. An example's output
@@ -43,6 +45,7 @@ func handWritten(t *testing.T, extensions ...string) map[string]string {
 }
 
 func TestLineLength(t *testing.T) {
+	testtier.Full(t)
 	for path, text := range handWritten(t, ".go") {
 		for i, line := range strings.Split(text, "\n") {
 			if n := utf8.RuneCountInString(line) + 3*strings.Count(line, "\t"); n > maxColumns && !strings.Contains(line, "// Output: ") {
@@ -130,6 +133,7 @@ func goProse(t *testing.T, path, source string, do func(line int, text string)) 
 // The words that docs/glossary.md replaces stay out of Go, templates and Markdown. Quoted code, flags,
 // paths and dotted names are exempt, because released names keep their spelling.
 func TestRetiredWords(t *testing.T) {
+	testtier.Full(t)
 	retired, allowed := readWordRules(t)
 	code := regexp.MustCompile("`[^`]*`|\\{\\{.*?\\}\\}|\\]\\([^)]*\\)|--[a-z-]+|\\\\?\"[\\w-]+\\\\?\"|\\w*(?:[._/=#]\\w[\\w-]*)+")
 	for path, source := range handWritten(t, ".go", ".html", ".md") {

@@ -28,6 +28,7 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/backup"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -46,6 +47,7 @@ var (
 //
 // The seed fixes the steps, but not how they interleave with the node's own work.
 func TestVerifiedBackupRestores(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for seed := *backupSeed; seed < *backupSeed+*backupSeeds; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

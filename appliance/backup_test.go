@@ -25,6 +25,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/store/backup"
 	"gatehouse/store/backup/s3test"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -383,6 +384,7 @@ func TestBackupFilesInheritPermissions(t *testing.T) {
 }
 
 func TestBackupInVersionedBuckets(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	server := s3test.Start(t)
 	server.CreateBucket(t, "bank", s3test.BucketOptions{LockDays: 1})

@@ -18,6 +18,7 @@ import (
 	"gatehouse/engine/challenge"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen/head"
+	"gatehouse/store/testtier"
 )
 
 // takeChallenge answers one try of a session's challenge. The steps come from a fixed seed, so that the simulated
@@ -100,6 +101,7 @@ func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
 
 // The frame that the verification compares with the selfie must show the person who has performed the challenge.
 func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n, in := inside(t)
 	n.Clock.Stop(t)

@@ -20,6 +20,7 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -267,6 +268,7 @@ func only(operation string) []access.Route {
 }
 
 func TestNothingWithoutAgreement(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	quorum := &fakeConsensus{}
 	h := hold(t, appliancetest.Opened(func(n *appliance.Node) {
@@ -377,6 +379,7 @@ func TestNoSetupWithoutAgreement(t *testing.T) {
 
 // A sealed node, and one whose disk has no byte left for the log.
 func TestNothingWithoutItsLeaf(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	h := hold(t)
 	t.Run("sealed", func(t *testing.T) {

@@ -16,9 +16,6 @@ import (
 // decision is kept.
 func TestDataGoesFromEveryNode(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("three nodes with their models take a minute")
-	}
 	c := &threeNodes{Cluster: appliancetest.StartCluster(t)}
 	home := c.Nodes[0].Tenant(t)
 	one, other := home.Key(t, access.Operator, access.Compliance), home.Key(t, access.TenantAdmin, access.Auditor, access.Monitor)

@@ -28,9 +28,6 @@ import (
 // three running and voting.
 func TestCluster(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("three nodes with their models take a minute")
-	}
 	c := &threeNodes{Cluster: appliancetest.StartCluster(t, appliancetest.Config(toThisMachine), appliancetest.Config(savesSoon)),
 		from: offline.Source{Target: t.TempDir(), Keys: t.TempDir()}}
 	for _, part := range []struct {

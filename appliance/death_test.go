@@ -19,9 +19,6 @@ import (
 // first attempt.
 func TestThreeDeaths(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("three restarts; jobs tests the order of work alone")
-	}
 	n := appliancetest.Start(t)
 	op := n.Home.Key(t, access.Operator)
 	var innocent []string

@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/keys/hsm"
 	"gatehouse/store/keys/hsm/hsmtest"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -150,6 +151,7 @@ func TestHSMUnsealsANode(t *testing.T) {
 }
 
 func TestClusterRestartsWithAWrongHSMPIN(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	c := appliancetest.FoundCluster(t, appliancetest.Config(func(c *appliance.Config) { c.HSM = token.Config }))

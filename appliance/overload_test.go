@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
-	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 )
 
 func retryAfter(t *testing.T, a *appliancetest.Response) {
@@ -27,7 +27,7 @@ func TestFullQueue(t *testing.T) {
 	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Queue = 2 }))
 	op := n.Home.Key(t, access.Operator)
 	many := 16
-	if enginetest.RaceDetector {
+	if testtier.RaceDetector {
 		many = 10
 	}
 	var sessions []string
@@ -122,9 +122,6 @@ func TestRate(t *testing.T) {
 
 func TestConcurrency(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("waits four seconds; api tests the meter alone")
-	}
 	n := appliancetest.NodeOf(t)
 	op := n.Tenant(t).Key(t, access.Operator)
 	id := op.Create(t)

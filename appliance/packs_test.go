@@ -18,6 +18,7 @@ import (
 	"gatehouse/engine/pack"
 	"gatehouse/store/backup"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -66,6 +67,7 @@ func blobFile(data, name string) string {
 }
 
 func TestPackReachesNodeThatWasDown(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := appliancetest.StartCluster(t)
 	first, away := c.Nodes[0], c.Nodes[2]
@@ -94,6 +96,7 @@ func TestPackReachesNodeThatWasDown(t *testing.T) {
 }
 
 func TestRestoreWithImportedPack(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := backedUp(t)
 	operator := n.Home.Key(t, access.Operator)

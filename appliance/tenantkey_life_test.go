@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/offline"
 	"gatehouse/store/backup"
 	"gatehouse/store/keys/hsm/hsmtest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -37,6 +38,7 @@ func approveTenantRequest(t *testing.T, people [2]*appliancetest.Client, tenant 
 
 // The pictures of a locked tenant move to the tier. Once it is unlocked, it moves to a cluster without an HSM.
 func TestProtectedTenantMoves(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	token := hsmtest.New(t)
 	n, people := withApprovers(t, withTenantKeys(token))

@@ -11,17 +11,19 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 // A cancelled call returns the cause and no partial result, and does not affect the next one. A long document
 // read stops promptly.
 func TestCancelled(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Open(t)
 	if err := e.Warm(); err != nil {
 		t.Fatal(err)
 	}
 	wide := 4000 // 11 megapixels
-	if enginetest.RaceDetector {
+	if testtier.RaceDetector {
 		wide = 2000 // its loops over pixels take ten times as long
 	}
 	big, blank := scaled(passport(t).Image, wide), picture.New(wide, wide*3/4)

@@ -17,6 +17,7 @@ import (
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 var today = time.Date(2026, 11, 24, 0, 0, 0, 0, time.UTC)
@@ -99,6 +100,7 @@ func (s seen) differs(from seen) string {
 
 // Sixty-four concurrent callers get the same results as a single one.
 func TestManyCallers(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Open(t)
 	portrait, selfie := scaled(sample(t, "obama"), 300), scaled(sample(t, "obama2"), 300)
 	doc := scaled(passport(t).Image, 900)
@@ -182,6 +184,7 @@ func TestClosed(t *testing.T) {
 
 // When Close interrupts eight callers, each gets results and then ErrClosed.
 func TestClosedUnderWork(t *testing.T) {
+	testtier.Full(t)
 	tries := 10
 	if testing.Short() {
 		tries = 2

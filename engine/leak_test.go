@@ -11,6 +11,7 @@ import (
 
 // Opening and closing engines leaks nothing.
 func TestTwoHundredEngines(t *testing.T) {
+	testtier.Full(t)
 	warmUp, rounds := 3, testtier.Sweep(15, 200)
 	c := engine.Config{Runtime: enginetest.Runtime(t), Pack: enginetest.Pack(t)}
 	p := scaled(sample(t, "obama"), 300)

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // A batch of three pictures gives the same results as single runs, and as the original model.
 func TestRewritten(t *testing.T) {
+	testtier.Full(t)
 	rt := openRuntime(t)
 	for _, m := range []struct {
 		file    string

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/store/testtier"
 )
 
 // serviceUser is the id of the user nobody on Debian.
@@ -58,6 +59,7 @@ func failsToStart(t *testing.T, p crash.Program, code int, words ...string) {
 }
 
 func TestNodeIsHandedOverToAServiceUser(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	p, log := asRoot(t)
 	serves(t, p, log)
@@ -74,6 +76,7 @@ func TestNodeIsHandedOverToAServiceUser(t *testing.T) {
 
 // The parent of the data directory is root's, so the key file cannot be beside it.
 func TestFirstStartAsAServiceUser(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	p, log := asRoot(t)
 	keys := filepath.Join(filepath.Dir(p.Data), "keys")

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/keys"
+	"gatehouse/store/testtier"
 )
 
 // badCase is a tampered audit log, verified through the command line. The forger has the bank's own key
@@ -112,6 +113,7 @@ func flipped(b []byte, at int) []byte {
 }
 
 func TestBadCases(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	l := newLie(t)
 	start := newAuditor(t, l.bank.policy())

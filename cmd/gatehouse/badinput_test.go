@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"gatehouse/engine/picture/format"
+	"gatehouse/store/testtier"
 )
 
 // For a refused file, every command exits with 3 and one sentence that names the file, the cause and what to
 // do.
 func TestRefusedFiles(t *testing.T) {
+	testtier.Full(t)
 	dir, err := publicDir()
 	if err != nil {
 		t.Fatal(err)
@@ -104,6 +106,7 @@ func asUser(c *exec.Cmd) *exec.Cmd {
 
 // A batch continues past a bad file, keeps the order, and reports the number of bad files at the end.
 func TestBatchGoesOn(t *testing.T) {
+	testtier.Full(t)
 	bad := filepath.Join(t.TempDir(), "missing.jpg")
 	files := []string{obama, bad, biden}
 	for _, name := range []string{"face inspect", "face embed", "document read"} {
@@ -154,6 +157,7 @@ func inOrder(t *testing.T, results []object, files []string, bad string) {
 
 // If the output cannot be written because the disk is full, the exit code reports it.
 func TestFullDisk(t *testing.T) {
+	testtier.Full(t)
 	for _, args := range [][]string{
 		{"face", "inspect", obama}, {"face", "inspect", obama, "--json"}, {"face", "compare", obama, obama2, "--jsonl"}, {"face", "embed", obama},
 		{"verify", "--document", passport, "--selfie", obama2}, {"document", "read", passport, "--no-text"},

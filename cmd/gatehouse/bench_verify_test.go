@@ -5,9 +5,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestBenchVerify(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	r := one[struct {
 		PerMinute     float64 `json:"verifications_per_minute"`

@@ -10,11 +10,13 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // The leader is killed while it receives a step of the challenge. The customer goes on through the other nodes.
 func TestCaptureSurvivesAKilledNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := formThree(t, binary)
 	first, roots := c.nodes[0], x509.NewCertPool()

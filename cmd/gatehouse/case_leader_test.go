@@ -11,11 +11,13 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
 	"gatehouse/store/disk/killpoint"
+	"gatehouse/store/testtier"
 )
 
 // The leader crashes after a review decision is committed but before it responds. A retry gets the response
 // from another node, and there is one decision.
 func TestLeaderDiesOverADecision(t *testing.T) {
+	testtier.Full(t)
 	dir := t.TempDir()
 	mortal, armed := filepath.Join(dir, "gatehouse"), filepath.Join(dir, "armed")
 	if out, err := exec.Command("go", "build", "-trimpath", "-tags", "killpoints", "-o", mortal, ".").CombinedOutput(); err != nil {

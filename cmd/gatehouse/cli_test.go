@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestVerifyPrintsTheContract(t *testing.T) {
@@ -45,6 +47,7 @@ func TestVerifyPrintsTheContract(t *testing.T) {
 
 // The MRZ is read from the back of an identity card.
 func TestVerifyReadsTheBack(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	v := one[struct {
 		Decision string
@@ -178,6 +181,7 @@ func TestModelsTellLicenceAndOrigin(t *testing.T) {
 }
 
 func TestSpecimens(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir := t.TempDir()
 	var files []string
@@ -202,6 +206,7 @@ func TestSpecimens(t *testing.T) {
 }
 
 func TestSpecimenFollowsItsSeed(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	draw := func(seed, name string) []byte {
 		file := filepath.Join(t.TempDir(), name)

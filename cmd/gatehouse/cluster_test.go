@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/appliancetest/crash"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -328,6 +329,7 @@ func startRemoved(t *testing.T, data string) {
 
 // A second node joins, drains, moves, and is removed.
 func TestTwoNodes(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--peer", testport.Reserve(t), "--node-name", "server-1")
 	two := crash.Program{Binary: binary, Data: filepath.Join(s.dir, "two"), Log: &s.log}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 )
 
 // keyPair writes a self-signed certificate and its key into dir.
@@ -37,6 +38,7 @@ func keyPair(t *testing.T, dir, name string) (certFile, keyFile string) {
 }
 
 func TestConfigCheckRefusesWhatRunRefuses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	files := t.TempDir()
 	cert, key := keyPair(t, files, "a")

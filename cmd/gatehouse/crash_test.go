@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/store/testtier"
 )
 
 // crashSeed chooses another run: its kills and its load.
@@ -53,6 +54,7 @@ func TestKilledAtRandomMoments(t *testing.T) {
 
 // The harness detects a node that is rolled back to an earlier, self-consistent copy.
 func TestALossIsSeen(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	dir := onDisk(t)
 	oldAgain := filepath.Join(dir, "gatehouse")

@@ -9,10 +9,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // One changed byte in any embedded file fails the commands that need it, and the error names the file.
 func TestDamagedBinaryNamesTheFile(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	whole, err := os.ReadFile(binary)
 	if err != nil {

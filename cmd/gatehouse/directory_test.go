@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -76,6 +77,7 @@ func (s *served) suspended(t *testing.T, do func()) {
 }
 
 func TestDirectoriesThatAreNotWhole(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator", "auditor")

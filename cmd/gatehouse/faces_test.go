@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	xdraw "golang.org/x/image/draw"
+
+	"gatehouse/store/testtier"
 )
 
 // inspected is what `face inspect` prints of a file.
@@ -35,6 +37,7 @@ func inspect(t *testing.T, file string) inspected {
 }
 
 func TestFaceTooSmallToEmbed(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	small := image.NewRGBA(image.Rect(0, 0, 110, 138))
 	photo := openPicture(t, obama)
@@ -47,6 +50,7 @@ func TestFaceTooSmallToEmbed(t *testing.T) {
 }
 
 func TestTwentyFaces(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const columns, rows, side = 5, 4, 240
 	r := inspect(t, savePicture(t, "twenty.png", collage(t, columns, rows, side)))
@@ -61,6 +65,7 @@ func TestTwentyFaces(t *testing.T) {
 
 // In a picture rotated by quarter turns, or by its EXIF tag, the face is reported at its displayed position.
 func TestTurnedFaces(t *testing.T) {
+	testtier.Full(t)
 	upright := openPicture(t, obama)
 	box := inspect(t, obama).Faces[0].Box
 	w, h := float64(upright.Rect.Dx()), float64(upright.Rect.Dy())
@@ -129,6 +134,7 @@ type readDocument struct {
 
 // A rotated document reads like the upright one, both the MRZ and the printed data that it is compared with.
 func TestTurnedDocument(t *testing.T) {
+	testtier.Full(t)
 	upright := one[readDocument](t, succeed(t, "document", "read", passport, "--json"))
 	if f := upright.Fields; f["number"].Agreement != "confirmed" || f["birth"].Agreement != "confirmed" || f["expiry"].Agreement != "confirmed" {
 		t.Fatalf("upright: %+v", f)
@@ -150,6 +156,7 @@ func TestTurnedDocument(t *testing.T) {
 
 // A picture with nothing to find is not an error, and each command reports that.
 func TestNothingToFind(t *testing.T) {
+	testtier.Full(t)
 	pictures := map[string]image.Image{
 		"black.png": plain(800, 600, color.Black), "one.png": plain(1, 1, color.Black), "eight.png": plain(8, 8, color.White),
 		"narrow.png": plain(1, 3000, color.Gray{90}), "faceless.png": gradient(),
@@ -182,6 +189,7 @@ func TestNothingToFind(t *testing.T) {
 }
 
 func TestDocumentWithoutText(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	noDocument(t, savePicture(t, "blank.png", blankDocument(t)))
 }

@@ -11,11 +11,14 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // Ctrl-C stops a long batch. Finished results are printed, and the last line reports that the rest was
 // skipped.
 func TestInterruptedBatch(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	const files = 500
 	for _, signal := range []os.Signal{os.Interrupt, syscall.SIGTERM} {
@@ -43,6 +46,7 @@ func TestInterruptedBatch(t *testing.T) {
 
 // A command that reads from an idle pipe can be interrupted.
 func TestInterruptedWhileReading(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, args := range [][]string{
 		{"face", "inspect", obama}, {"face", "compare", obama}, {"document", "read"},

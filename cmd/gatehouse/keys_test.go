@@ -5,10 +5,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // --wait and the status say why a rotation pauses, and until when.
 func TestKeyRotationExplainsItsPause(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel() // it mostly waits for the node's next step
 	s := serve(t)
 	wait := command(t, "keys", "rotate", "--wait", "--profile", s.profile("admin"))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
+	"gatehouse/store/testtier"
 )
 
 // A bank keeps a list of its own, by commands of the real program.
@@ -87,6 +88,7 @@ func TestListsOfANode(t *testing.T) {
 // All nodes return the same hits and scores, including one that was down during the import, and after the
 // importing node is gone.
 func TestNodesScreenAlike(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	c := formThree(t, binary)
 	first, away := c.nodes[0], c.nodes[2]

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -36,6 +37,7 @@ func TestLoadTestNeedsItsTenant(t *testing.T) {
 
 // A load test runs from tenant creation to the report and the capacity estimate.
 func TestLoadTest(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	if o := s.as(t, "admin", "capacity"); o.code != 1 || !strings.Contains(o.stderr, "no verification") {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // cLibrary lists the files of glibc: the loader, and the parts of the C library in old and new releases.
@@ -163,6 +165,7 @@ func openELF(t *testing.T, name string) *elf.File {
 // memory where /proc is mounted (there is no /tmp then to fall back on), and
 // else from a directory in /tmp, which is left empty.
 func TestRunsOnTheCLibraryAlone(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, r := range []struct {
 		name string

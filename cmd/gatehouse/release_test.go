@@ -221,6 +221,7 @@ func TestUpgradeWrongUsage(t *testing.T) {
 
 // One node goes to the next release and back, by the commands that an operator runs.
 func TestUpgradeOfANode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	next := filepath.Join(onDisk(t), "gatehouse")
 	if err := build(next, "7.1.0"); err != nil {

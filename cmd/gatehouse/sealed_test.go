@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gatehouse/store/testtier"
 )
 
 const passphrase = "korrekt Pferd Batterie Heftklammer"
@@ -147,6 +149,7 @@ func TestUnsealByShares(t *testing.T) {
 
 // Jobs submitted before sealing wait until the node is unsealed.
 func TestJobsOutliveTheSeal(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	s.enrol(t, "branch", "operator")

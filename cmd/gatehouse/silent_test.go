@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/testtier"
 )
 
 const (
@@ -30,6 +32,7 @@ const (
 // A node, a verification and the command line run for a minute in a network with a default route and a name
 // server. They send no packet, make no DNS query, and write no file except the data and the requested output.
 func TestNothingLeavesTheMachine(t *testing.T) {
+	testtier.Full(t)
 	if os.Getenv(aloneVariable) != "" {
 		attend(t)
 		return

@@ -5,11 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // This follows docs/integrate/guide.md: a test tenant, its specimens, and every outcome. Delayed outcomes are
 // covered by the API's tests, which have a fake clock.
 func TestEveryOutcomeOfATestTenant(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t)
 	if o := s.as(t, "admin", "tenant", "create", "--organisation", "Developers", "--test", "--out", s.profile("tests")); o.code != 0 {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestHelp(t *testing.T) {
@@ -119,6 +121,7 @@ func TestWrongUsage(t *testing.T) {
 }
 
 func TestFlagsAfterArguments(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	before := succeed(t, "face", "compare", "--json", obama, obama2)
 	for _, args := range [][]string{

@@ -15,6 +15,7 @@ import (
 	"github.com/boombuler/barcode/qr"
 
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 func first(Symbol) bool { return true }
@@ -74,9 +75,7 @@ func photograph(symbol image.Image, o pose) *picture.Picture {
 }
 
 func TestScanReadsPhotographs(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Sequential(t)
 	licence := Symbol{PDF417, randomText("ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789\n", 260)}
 	dense := Symbol{QR, randomText("0123456789", 3200)} // as a Secure QR code of Aadhaar
 	for _, s := range []Symbol{licence, dense, {QR, "Zoë"}} {
@@ -132,9 +131,7 @@ func tiled(side int, rows ...string) *picture.Picture {
 }
 
 func TestScanEndsOnPicturesFullOfPatterns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Sequential(t)
 	for name, p := range map[string]*picture.Picture{
 		"one pixel": picture.New(1, 1),
 		"one row":   picture.New(5000, 1),

@@ -12,6 +12,7 @@ import (
 
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"
+	"gatehouse/store/testtier"
 )
 
 const (
@@ -70,9 +71,7 @@ func expect(t *testing.T, what string, f chip.Files, anchors chip.Anchors, want 
 }
 
 func TestAlgorithms(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Sequential(t)
 	for n, o := range []testissuer.Options{
 		{}, {Algorithm: testissuer.RSA, Hash: crypto.SHA1}, {Algorithm: testissuer.RSA, Hash: crypto.SHA224},
 		{Algorithm: testissuer.RSA, Hash: crypto.SHA384}, {Algorithm: testissuer.PSS}, {Algorithm: testissuer.PSS, Hash: crypto.SHA512},
@@ -106,9 +105,7 @@ func TestTheTestCSCANeverChanges(t *testing.T) {
 
 // The one exception is the name of the signer's issuer outside the certificate, on which nothing depends.
 func TestNoChangedByteIsAuthentic(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Sequential(t)
 	for _, a := range []testissuer.Algorithm{testissuer.P256, testissuer.RSA, testissuer.PSS} {
 		i := issuer(testissuer.Options{Algorithm: a})
 		f := answered(i, passport("UTO"))

@@ -17,6 +17,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // printedSheet returns a sheet of the given size whose lines repeat texts, in letters of size pixels.
@@ -111,6 +112,7 @@ func TestFlatFillers(t *testing.T) {
 
 // Stripes of sunlight and shade break the MRZ into pieces, of which one may have the length of a shorter format.
 func TestShadowsAcrossTheMRZ(t *testing.T) {
+	testtier.Full(t)
 	s := draw(t, mrz.TD3, 2, false)
 	p := specimen.Lay(newspaper(t), specimen.Item{Picture: s.Image, X: 540, Y: 900, Size: 940, Degrees: 3})
 	for i := range p.Pix {

@@ -26,9 +26,7 @@ func read(t *testing.T, p *picture.Picture) *document.Document {
 // If part of the MRZ is occluded, no character is invented and trusted. 'make eval-zones' checks the same on
 // three thousand pictures.
 func TestHiddenCharacters(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Full(t)
 	formats := specimen.Formats()
 	named, total := 0, 0
 	for i, o := range specimen.Obstructions() {
@@ -73,9 +71,7 @@ func TestMirrored(t *testing.T) {
 
 // The left part of a large page has the shape of a small one, check digits included.
 func TestCutOffOnTheRight(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Full(t)
 	const pitch, margin = 2.54, 5 // MRZ dimensions in mm (Doc 9303-3, 4.4)
 	for f, width := range map[mrz.Format]float64{mrz.MRVA: 120, mrz.TD3: 125} {
 		for seed := range uint64(testtier.Sweep(1, 3)) {

@@ -12,6 +12,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func drawCardFront(t *testing.T, card specimen.Card) *specimen.Specimen {
@@ -38,6 +39,7 @@ func turned(p *picture.Picture, degrees, size float64) *picture.Picture {
 }
 
 func TestReadsCardsInAnyPosition(t *testing.T) {
+	testtier.Full(t)
 	for _, c := range []struct {
 		card          specimen.Card
 		degrees, size float64

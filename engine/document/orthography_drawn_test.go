@@ -8,11 +8,13 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // No name that counts as certain has a wrong letter. Only Utopia's passports can be drawn, so each reading is also
 // checked by the orthography of the state that its name is from.
 func TestAccentsOfDrawnNames(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Shared(t)
 	portrait, err := engine.Decode(t.Context(), enginetest.Asset(t, "samples/obama.jpg"))
 	if err != nil {

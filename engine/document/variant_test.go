@@ -10,6 +10,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // typeset returns a white page with lines of OCR-B at its foot. A space leaves its cell empty.
@@ -38,9 +39,7 @@ func typeset(t *testing.T, lines ...string) *picture.Picture {
 }
 
 func TestNationalVariants(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Full(t)
 	const second, third = "7408122F1204159UTO<<<<<<<<<<<6", "ERIKSSON<<ANNA<MARIA<<<<<<<<<<"
 	for _, c := range []struct {
 		lines              []string
@@ -80,9 +79,7 @@ func TestLineThatIsTooLong(t *testing.T) {
 }
 
 func TestLicenceLine(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Full(t)
 	for line, want := range map[string]string{
 		"D1NLD150949621115M2Z6KC47X2W71": "5094962111",
 		"D1FRA13AA000026181231MARTIN<<9": "13AA00002",
@@ -99,9 +96,7 @@ func TestLicenceLine(t *testing.T) {
 
 // Text in the MRZ's own typeface and size is the likeliest to be forced into a grammar.
 func TestNoMRZIsInvented(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Full(t)
 	for _, lines := range [][]string{
 		{"VALIDA EM TODO O TERRITORIO NACIONAL", "00123456789 BRA 12031985 25062031 AB"},
 		{"VEIRLANDAPASSPORTCARDCARTAPASCARTEDE", "C012345671IRL19850312F20310625123456"},

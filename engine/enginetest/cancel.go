@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gatehouse/store/testtier"
 )
 
 // Stops fails the test if work continues after cancellation for more than half of its remaining time. Both
@@ -24,7 +26,7 @@ func Stops(t *testing.T, work func(context.Context) error) {
 		whole = min(whole, cpuTime(t)-began)
 	}
 	shares := []time.Duration{0, whole / 8, whole / 4, whole / 2}
-	if testing.Short() {
+	if testtier.RaceDetector {
 		shares = shares[2:]
 	}
 	for _, share := range shares {

@@ -5,6 +5,8 @@ import (
 	"runtime"
 	"testing"
 	"time"
+
+	"gatehouse/store/testtier"
 )
 
 // Usage is a snapshot of the resources that the process holds.
@@ -45,7 +47,7 @@ func (before Usage) CheckNoLeak(t testing.TB, slack int64) {
 		t.Errorf("%d open files, %d before", after.descriptors, before.descriptors)
 	}
 	// The race detector's own memory hides the engine's.
-	if grew := after.live - before.live; grew > slack && !RaceDetector {
+	if grew := after.live - before.live; grew > slack && !testtier.RaceDetector {
 		t.Errorf("memory grew by %d bytes, at most %d are allowed", grew, slack)
 	}
 }

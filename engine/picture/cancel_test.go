@@ -16,6 +16,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
+	"gatehouse/store/testtier"
 )
 
 // side × side is 41 megapixels, in files that are quick to make; WebP's decoder
@@ -112,6 +113,7 @@ func TestDeadlineGoesUnharmed(t *testing.T) {
 
 // Decoding a large picture can be cancelled.
 func TestCancelledWhileDecoding(t *testing.T) {
+	testtier.Full(t)
 	for format, data := range flatFiles(t) {
 		t.Run(string(format), func(t *testing.T) {
 			enginetest.Stops(t, func(ctx context.Context) error {

@@ -13,6 +13,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 var today = time.Date(2026, 11, 24, 0, 0, 0, 0, time.UTC)
@@ -185,6 +186,7 @@ func TestDrawRefuses(t *testing.T) {
 }
 
 func TestPhotograph(t *testing.T) {
+	testtier.Full(t)
 	// A red card, so that it can be told from any table.
 	card := picture.New(1260, 888)
 	for i := 0; i < len(card.Pix); i += 3 {

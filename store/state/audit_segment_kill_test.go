@@ -13,6 +13,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // sealingIn names the directory in which the child seals.
@@ -62,9 +63,7 @@ func TestSealingChild(t *testing.T) {
 
 // killedByTheSystem checks that repeated kills during sealing lose no leaf, and that each restart resumes.
 func killedByTheSystem(t *testing.T, w *world, all [][]byte) {
-	if testing.Short() {
-		t.Skip("it kills processes for half a minute")
-	}
+	testtier.Full(t)
 	must(t, w.s.Close())
 	dir := filepath.Dir(w.path)
 	seed := rand.Uint64()

@@ -16,6 +16,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // everythingElse applies the types that every, everyMember and everyEpoch omit, except SEAL_SEGMENT, and an
@@ -93,6 +94,7 @@ func (r *oldRelease) compare(t *testing.T, name string, log []state.Entry) {
 // Each release and this build must apply a log identically. Any difference would make states diverge in a
 // rolling upgrade, unless it is gated on a version that the release does not know.
 func TestTheReleaseAppliesTheSame(t *testing.T) {
+	testtier.Full(t)
 	logs := map[string][]state.Entry{}
 	w := empty(t)
 	every(w)
@@ -114,7 +116,7 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 			r.compare(t, name, log)
 		}
 		for n := range command.Type_name {
-			if typ := command.Type(n); typ != command.Type_NONE && command.MinVersion(typ) <= r.version && !r.tried[typ] && !testing.Short() {
+			if typ := command.Type(n); typ != command.Type_NONE && command.MinVersion(typ) <= r.version && !r.tried[typ] {
 				t.Errorf("%v was not tried", typ)
 			}
 		}
@@ -128,11 +130,7 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 		}
 		logs[d.name] = w.log
 	}
-	stories := uint64(60)
-	if testing.Short() {
-		stories = 2 // too few to have every type
-	}
-	for seed := range stories {
+	for seed := range uint64(60) {
 		g := newGenerator(t, seed)
 		g.s.SetBudget(4096) // the release's fixed budget
 		g.lenient, g.noRestore = true, true

@@ -10,8 +10,6 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"golang.org/x/sys/unix"
-
-	"gatehouse/store/command"
 )
 
 // Layout of a bbolt page (see its package internal/common): a header with id, flags, element count and
@@ -24,7 +22,7 @@ const (
 	bucketLeaf  = 1 // flag of a leaf element whose value is a table
 	bucketSize  = 16
 	// Four rows of the largest size may share a page.
-	maxPage = 8 * command.MaxSize
+	maxPage = 8 * maxImportedValue
 )
 
 // Inspect reads and validates every page of a bbolt file. bbolt panics on a damaged page, and when it opens a

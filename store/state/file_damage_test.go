@@ -86,3 +86,19 @@ func TestDamagedFiles(t *testing.T) {
 		}
 	}
 }
+
+// A tenant's import may bring rows of 4 MiB, and bbolt keeps up to four rows in one page.
+func TestLargestRowsAreNoDamage(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "state.db")
+	db, err := bolt.Open(path, 0o600, nil)
+	must(t, err)
+	must(t, db.Update(func(tx *bolt.Tx) error {
+		table, err := tx.CreateBucket([]byte("cases"))
+		for i := byte(0); i < 4 && err == nil; i++ {
+			err = table.Put([]byte{i}, make([]byte, 4<<20))
+		}
+		return err
+	}))
+	must(t, db.Close())
+	must(t, state.Inspect(path))
+}

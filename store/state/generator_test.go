@@ -18,6 +18,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 var (
@@ -409,9 +410,7 @@ func TestGenerator(t *testing.T) {
 // Version 4 is the state machine without its fixes. The generator must find each defect that stopped 0.3.0
 // there, or a pass under the newest version would mean little.
 func TestGeneratorFindsTheDefectsOfVersion4(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it takes minutes under the race detector")
-	}
+	testtier.Full(t)
 	missing := map[string]*regexp.Regexp{
 		"A, two applicants get one number":           regexp.MustCompile(`the template's enrolment \d{19} is missing or belongs to another template`),
 		"B, two customers get one number":            regexp.MustCompile(`the template's enrolment \d{1,4} is missing or belongs to another template`),

@@ -17,6 +17,14 @@ func Full(t testing.TB) {
 	}
 }
 
+// Sequential skips a test under the race detector, which would slow it tenfold and find nothing.
+func Sequential(t testing.TB) {
+	t.Helper()
+	if RaceDetector {
+		t.Skip("nothing here is concurrent")
+	}
+}
+
 // Chaos leaves a test to 'make chaos'. It is for a test that takes minutes, or needs an idle machine.
 func Chaos(t testing.TB) {
 	t.Helper()

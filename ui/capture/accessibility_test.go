@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/ui/chromium/tabtest"
 )
 
@@ -53,6 +54,7 @@ func audit(t *testing.T, b *tabtest.Tab, name string) {
 }
 
 func TestEveryStateIsAccessible(t *testing.T) {
+	testtier.Full(t)
 	s := newSite(t)
 	b := s.open(t)
 	var code bytes.Buffer

@@ -9,6 +9,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 // rotated rotates a picture by any angle, on a square that holds all of it.
@@ -47,6 +48,7 @@ func TestFaceBesideACard(t *testing.T) {
 
 // The holder's own portrait is found upright, and belongs to the document, however that lies.
 func TestDocumentInAnyPosition(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	frontFile, backFile := sides(t, draw(t, mrz.TD1, 8, nil))
 	front, back, page := decoded(t, frontFile), decoded(t, backFile), passport(t).Picture

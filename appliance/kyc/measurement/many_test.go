@@ -19,6 +19,7 @@ import (
 
 // Concurrent callers get the same result as a single one.
 func TestManyVerifications(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
 	evidence := []measurement.Evidence{
 		{Document: passport(t).jpeg, Selfie: photo(t, "obama2")},
@@ -46,6 +47,7 @@ func TestManyVerifications(t *testing.T) {
 
 // Verifications leak no memory, goroutines or files.
 func TestVerificationsLeakNothing(t *testing.T) {
+	testtier.Full(t)
 	c := enginetest.Config(t)
 	c.Runtime.Workers = 1 // a model's arena grows whenever more of its inferences overlap than ever before
 	e, err := engine.Open(c)
@@ -85,8 +87,9 @@ func essence(t *testing.T, r *measurement.Result) string {
 
 // A cancelled verification stops with the caller's cause and no result, and does not affect the next one.
 func TestCancelled(t *testing.T) {
+	testtier.Full(t)
 	wide := 4000
-	if enginetest.RaceDetector { // loops over pixels take ten times as long
+	if testtier.RaceDetector { // loops over pixels take ten times as long
 		wide = 2000
 	}
 	v := measurement.New(enginetest.Open(t), rules(t), clock(today)).WithSpecimenWaiver()

@@ -90,6 +90,7 @@ func TestSidesOfACard(t *testing.T) {
 
 // Motion blur leads to a retake, never to an attack or a mismatch.
 func TestShaken(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	for _, who := range []string{"obama2", "obama3"} {
 		p := scaled(decoded(t, photo(t, who)), 700)
@@ -146,6 +147,7 @@ func altered(p *picture.Picture) map[string]*picture.Picture {
 
 // The document's portrait is never accepted as a selfie, however it was altered.
 func TestCopies(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	page := passport(t)

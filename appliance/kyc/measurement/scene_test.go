@@ -13,6 +13,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 func onTable(t *testing.T, items ...specimen.Item) []byte {
@@ -38,6 +39,7 @@ func codeList(r *measurement.Result) (all []string) {
 
 // The portrait must lie within the card's outline, and a card may then lie at any angle.
 func TestCardOnATable(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	face := headOf(t, e, "obama")

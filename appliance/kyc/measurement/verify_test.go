@@ -17,6 +17,7 @@ import (
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 var today = time.Date(2026, 11, 24, 0, 0, 0, 0, time.UTC)
@@ -203,6 +204,7 @@ func TestSamePersonIsAccepted(t *testing.T) {
 
 // The same evidence gives the same result, but for the time that it took.
 func TestDeterministic(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Shared(t), rules(t), clock(today)).WithSpecimenWaiver()
 	in := measurement.Evidence{Document: passport(t).jpeg, Selfie: photo(t, "obama2")}
 	var first []byte

@@ -27,6 +27,7 @@ import (
 	"gatehouse/engine/pack"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -84,6 +85,7 @@ func wantProblem(t *testing.T, err error, kind problem.Kind, text string) {
 }
 
 func TestFaultyPacksAreRefused(t *testing.T) {
+	testtier.Full(t)
 	c, config := configure(t)
 	r := modelset.NewRegistry(config)
 	multiply := func(factor, offset float32) func(*enginetest.BankPack) {

@@ -15,6 +15,7 @@ import (
 	"gatehouse/cluster/watch"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 var (
@@ -28,9 +29,7 @@ const tuesday = 5*week + day + 14*time.Hour + 30*time.Minute
 
 // The first five weeks of an installation hold quiet nights, Monday mornings, and a change to summer time.
 func TestFalseAlarms(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Sequential(t)
 	const weeks = 5
 	for name, shape := range map[string]func(time.Time) float64{"branches": branches, "online": online} {
 		for _, perHour := range []float64{6, 600, 6000} {
@@ -58,9 +57,7 @@ func TestFalseAlarms(t *testing.T) {
 
 // Each anomaly raises its alarm once, keeps it while it lasts, and ends it afterwards.
 func TestDetection(t *testing.T) {
-	if testing.Short() {
-		t.Skip("nothing here is concurrent")
-	}
+	testtier.Sequential(t)
 	for _, c := range []struct {
 		name   string
 		kind   watch.Kind

@@ -28,6 +28,7 @@ import (
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -265,9 +266,7 @@ func TestDrills(t *testing.T) {
 
 // The copy of the state lacks the events that are in sealed segments.
 func TestSealedEvents(t *testing.T) {
-	if testing.Short() {
-		t.Skip("a segment has 65,536 events")
-	}
+	testtier.Full(t)
 	c := newThreeNodes(t)
 	c.nodes = c.nodes[:1]
 	full := slices.Repeat([]string{"node.start"}, command.MaxEvents)

@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // A node does not start with a part of an audit log missing.
 func TestDeletedSegmentPreventsTheStart(t *testing.T) {
-	notRaced(t)
+	testtier.Sequential(t)
 	w := shared.world(t)
 	must(t, w.service(t).Seal(t.Context()))
 	files, err := filepath.Glob(filepath.Join(w.dir, "audit", bank, "e1", "*.seg"))

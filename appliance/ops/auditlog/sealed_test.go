@@ -16,10 +16,10 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/auditlog"
-	"gatehouse/engine/enginetest"
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
+	"gatehouse/store/testtier"
 )
 
 // reader returns a caller that may read the bank's log.
@@ -157,7 +157,7 @@ func (s *story) told(t *testing.T, w *world, l *auditlog.Service) {
 
 // Sealing a segment does not change searches, reads, proofs or exports, whatever happens to the index.
 func TestSealedLog(t *testing.T) {
-	notRaced(t)
+	testtier.Sequential(t)
 	w := shared.world(t)
 	l := w.service(t)
 	s := w.tell(t)
@@ -221,14 +221,6 @@ func TestSealedLog(t *testing.T) {
 	damagedSegment(t, w, s)
 }
 
-// notRaced skips a sequential test under the race detector, where it would take a minute and find nothing.
-func notRaced(t *testing.T) {
-	t.Helper()
-	if enginetest.RaceDetector {
-		t.Skip("TestAllAtOnce is for the race detector")
-	}
-}
-
 // damagedSegment checks that a damaged segment is not served, while the rest of the log is.
 func damagedSegment(t *testing.T, w *world, s *story) {
 	files, err := filepath.Glob(filepath.Join(w.dir, "audit", bank, "e1", "*.seg"))
@@ -279,7 +271,8 @@ func damagedSegment(t *testing.T, w *world, s *story) {
 // Seal is interrupted at each step, with and without a kill. The log reads the same throughout, and the next
 // Seal completes the work.
 func TestInterruptedSeal(t *testing.T) {
-	notRaced(t)
+	testtier.Full(t)
+	testtier.Sequential(t)
 	w := shared.world(t)
 	s := w.tell(t)
 	l := w.service(t)

@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/engine/onnx"
+	"gatehouse/store/testtier"
 )
 
 // described returns a node's metric descriptions, including labels, by name.
@@ -107,6 +108,7 @@ func expandLink(t *testing.T, link string, nodes ...string) (url, query string) 
 
 // TestLinks in the root checks that the sections exist.
 func TestAlerts(t *testing.T) {
+	testtier.Full(t)
 	b, err := os.ReadFile("monitoring/alerts.yml")
 	if err != nil {
 		t.Fatal(err)

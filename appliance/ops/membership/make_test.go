@@ -26,12 +26,12 @@ import (
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
 	"gatehouse/cluster/pki"
-	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"
 	"gatehouse/store/state"
 	"gatehouse/store/testport"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -40,7 +40,7 @@ import (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	parallel := "12"
-	if enginetest.RaceDetector {
+	if testtier.RaceDetector {
 		parallel = "4"
 	}
 	if err := flag.Set("test.parallel", parallel); err != nil {

@@ -16,6 +16,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 const hostile = `"><img src=x onerror=alert(1)><script>alert(2)</script>{{.}}`
@@ -156,6 +157,7 @@ func TestSecondLook(t *testing.T) {
 
 // Without scripts, everything works with a mouse.
 func TestBrowserWithoutScript(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
@@ -203,6 +205,7 @@ func TestPasskey(t *testing.T) {
 
 // Single-key shortcuts can be turned off.
 func TestSingleKeysOff(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")

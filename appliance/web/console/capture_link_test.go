@@ -7,6 +7,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 )
 
 const sendLink = "/console/sessions/link"
@@ -73,6 +74,7 @@ func TestSendLink(t *testing.T) {
 
 // The page follows the customer without a reload by hand.
 func TestSendLinkInBrowser(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	p := employ(t, n, n.TestTenant(t, "specimens"), "Otto", access.Operator)

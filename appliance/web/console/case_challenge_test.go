@@ -14,6 +14,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/store/testtier"
 )
 
 // failChallenge redeems a test tenant's capture link as an app does, and fails a number of tries.
@@ -89,6 +90,7 @@ func TestConsoleShowsPresence(t *testing.T) {
 
 // The clerk sees that the tries are used up, and the reviewer sees the last one first.
 func TestChallengeInBrowser(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home, good := n.TestTenant(t, "specimens"), appliancetest.Outcome(t, "approved")

@@ -229,10 +229,14 @@ func (b *tab) stopRefreshing() {
 	ask[*string](b, `void document.querySelectorAll("#live").forEach((e) => { e.dataset.every = "Infinity"; e.replaceWith(e.cloneNode(true)) })`)
 }
 
-// accessible checks the page with axe-core, in an isolated JavaScript world.
+// accessible checks the page with axe-core, in an isolated JavaScript world. That takes seconds, and is left to
+// 'make test-full'.
 func (b *tab) accessible(name string, all ...look) {
 	b.t.Helper()
 	b.stopRefreshing() // axe would measure elements that have left the page
+	if testing.Short() {
+		return
+	}
 	frame := call(b, page.GetFrameTree, cdp.Empty{}).FrameTree.Frame.ID
 	world := call(b, page.CreateIsolatedWorld, page.CreateIsolatedWorldParams{FrameID: frame, WorldName: "axe"}).ExecutionContextID
 	there := func(p *runtime.EvaluateParams) { p.ContextID = world }

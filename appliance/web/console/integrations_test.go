@@ -21,6 +21,7 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/client"
 	"gatehouse/appliance/web/console"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 	"gatehouse/ui"
 )
@@ -253,6 +254,7 @@ func webhooks(t *testing.T, p *person) {
 
 // An administrator does each task in a browser, on pages that everybody can use.
 func TestIntegrationsInBrowser(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := loopbackNode(t)
 	n.Clock.Stop(t)

@@ -8,6 +8,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -85,6 +86,7 @@ func TestModelsPage(t *testing.T) {
 }
 
 func TestModelsAccessible(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	b := open(t, n, employ(t, n, n.Home, "Anna Meyer", access.PlatformAdmin))

@@ -6,11 +6,13 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 )
 
 // Everybody can use every page: on a phone, enlarged, in the dark, from right to left, and
 // with a screen reader.
 func TestAccessible(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")
@@ -47,6 +49,7 @@ func TestAccessible(t *testing.T) {
 
 // The results of the administrators' forms are accessible, and so is the menu on a phone.
 func TestFormsAccessible(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	b := open(t, n, employ(t, n, n.TestTenant(t, "specimens"), "Anna Meyer", access.TenantAdmin))
@@ -67,6 +70,7 @@ func TestFormsAccessible(t *testing.T) {
 
 // The pages of each role are accessible too.
 func TestAccessibleToEachRole(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	homes := map[access.Role]string{access.PlatformAdmin: "cluster", access.TenantAdmin: "overview", access.Operator: "overview",

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/store/id"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -193,6 +194,7 @@ func TestRejectAndBlock(t *testing.T) {
 
 // An ordinary doubt and a screening alert each fit on one screen with their decision, and everybody can use them.
 func TestCaseOnOneScreen(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	n := appliancetest.NodeOf(t)
 	home := n.TestTenant(t, "specimens")

@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/bundle"
 	"gatehouse/store/audit/trust"
+	"gatehouse/store/testtier"
 )
 
 // Every range of a small log yields a valid bundle, wherever the anchors are.
@@ -312,9 +313,7 @@ func TestBeyond32Bits(t *testing.T) {
 
 // Segments end where seq is a multiple of 65,536, and each has its anchor.
 func TestChunks(t *testing.T) {
-	if testing.Short() {
-		t.Skip("150,000 leaves")
-	}
+	testtier.Full(t)
 	t.Parallel()
 	w := newWorld(t).grow(t, 140_000, 5, 60_000, 65_536, 70_000, 131_000, 132_000, 140_000)
 	o := w.options()

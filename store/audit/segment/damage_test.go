@@ -16,6 +16,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"gatehouse/store/testtier"
 )
 
 const log1 = "clu_a/ten_a/e1"
@@ -76,6 +78,7 @@ func verify(b []byte, id segmentID, dec *zstd.Decoder) error {
 // Whichever bit of a file flips, Verify finds it, and what is read is right or
 // an error.
 func TestFlips(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	whole, id := small()
 	dec := decoder(t)

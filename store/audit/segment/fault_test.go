@@ -14,6 +14,7 @@ import (
 
 	"gatehouse/store/audit"
 	"gatehouse/store/disk"
+	"gatehouse/store/testtier"
 )
 
 var errDead = errors.New("the process is dead")
@@ -222,6 +223,7 @@ func TestFaults(t *testing.T) {
 // With the largest possible leaves, memory does not grow with the file. The test is not parallel, because it
 // measures allocations.
 func TestLargestLeaves(t *testing.T) {
+	testtier.Full(t)
 	big := []byte(strings.Repeat("a leaf of the greatest length. ", audit.MaxLeaf))[:audit.MaxLeaf]
 	root := tlog.RecordHash(big)
 	for range Height {

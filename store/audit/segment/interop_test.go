@@ -16,6 +16,7 @@ import (
 	"golang.org/x/mod/sumdb/tlog"
 
 	"gatehouse/store/audit/segment"
+	"gatehouse/store/testtier"
 )
 
 // unpack does what `zstd -dc PATH | tar x` does, and returns the names in order.
@@ -93,6 +94,7 @@ func lay(t *testing.T, dir string, segments int64) (vkey string) {
 // Segments unpacked into one folder are a log that another implementation of
 // tlog-tiles finds whole.
 func TestAnotherImplementationReadsIt(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	g, s, dir := world(), store(t), t.TempDir()
 	for n := range int64(2) {

@@ -3,6 +3,7 @@ package journey_test
 import (
 	"testing"
 
+	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
 )
 
@@ -16,6 +17,7 @@ func (c *customer) reload(scene string) {
 
 // Every trouble with the camera is named and has a way out. The scenes show no document, so that the shutter stays open.
 func TestCameraTrouble(t *testing.T) {
+	testtier.Full(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "size: 0")
 	c.until(showing("camera", "live"))
 	if r := c.takeLog().Requests[0]; r.FacingMode != "environment" || r.Width.Ideal < 1920 {
@@ -60,6 +62,7 @@ func TestCameraTrouble(t *testing.T) {
 
 // Each flaw of a picture gets its advice, and the shutter fires only without one.
 func TestGuidance(t *testing.T) {
+	testtier.Full(t)
 	c := newCustomer(t, device{browser.Chromium, true}, "size: 0")
 	advises := func(scenes ...[2]string) {
 		t.Helper()

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/web/capture/journey"
@@ -42,10 +43,11 @@ func newHead(t *testing.T) *head.Head {
 	return h
 }
 
-// newCustomer starts a node of its own, in which the customer is nobody's duplicate. scene is as for setScene.
+// newCustomer starts a node of its own, in which the customer is nobody's duplicate. The node runs the models for
+// every picture. scene is as for setScene.
 func newCustomer(t *testing.T, d device, scene string) *customer {
 	t.Helper()
-	n := appliancetest.Start(t)
+	n := appliancetest.Start(t, appliancetest.Config(func(c *appliance.Config) { c.Engine.Runtime.Cache = nil }))
 	t.Cleanup(func() {
 		if lines := strings.Split(n.Log(), "\n"); t.Failed() {
 			t.Log("the end of the node's log:\n" + strings.Join(lines[max(0, len(lines)-20):], "\n"))

@@ -17,6 +17,7 @@ import (
 
 // The Worker's own executor finds the face where ONNX Runtime does, and reports a damaged model instead of hanging.
 func TestDetectorAgreesWithTheServer(t *testing.T) {
+	testtier.Full(t)
 	models := enginetest.Pack(t)
 	m, err := models.FindOne(pack.FaceDetect)
 	if err != nil {

@@ -16,8 +16,11 @@ func isStrict() bool { return testtier.IsChaos() }
 // A customer goes from the link to the end. On phones, the first answer to every step is lost.
 func TestJourney(t *testing.T) {
 	devices := []device{{browser.Chromium, true}, {browser.Firefox, false}, {browser.Chromium, false}, {browser.Firefox, true}}
-	for _, d := range devices[:testtier.Sweep(2, len(devices))] {
+	for i, d := range devices[:testtier.Sweep(2, len(devices))] {
 		t.Run(d.String(), func(t *testing.T) {
+			if i > 0 {
+				testtier.Full(t)
+			}
 			c := newCustomer(t, d, map[bool]string{true: "losesAnswers: true"}[d.isPhone])
 			states, usedButton := c.proceed("done")
 			l, session := c.takeLog(), c.decided()

@@ -214,6 +214,7 @@ func (v verdict) withoutClock() verdict {
 // The page and the command agree on the verdict, the findings and every file that they write. Firefox takes part
 // only in a full sweep.
 func TestPageAgreesWithCommand(t *testing.T) {
+	testtier.Full(t)
 	page, all := buildPage(t), testBundles(t)
 	var want []verdict
 	codes := map[float64]int{}

@@ -10,11 +10,13 @@ import (
 
 	"gatehouse/appliance/web/manualserver"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/ui/chromium/tabtest"
 )
 
 // SHOTS=DIR saves screenshots.
 func TestInBrowser(t *testing.T) {
+	testtier.Full(t)
 	built := fstest.MapFS{}
 	for name, content := range buildReal(t).Files {
 		built[name] = &fstest.MapFile{Data: content}

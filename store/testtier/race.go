@@ -1,6 +1,6 @@
 //go:build race
 
-package enginetest
+package testtier
 
 // RaceDetector reports whether this is a race build, in which loops over pixels take ten times as long.
 const RaceDetector = true
