@@ -189,7 +189,9 @@ GENERATED += README.md docs/reference/measurements.md $(wildcard docs/reference/
 
 lint: assets
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$unformatted" ] || { echo "gofmt: $$unformatted"; exit 1; }
-	go vet ./...
+	go vet -cgocall=false ./...
+	@# This check opens the sources by a path that, under -trimpath, may be cached from another checkout.
+	go vet -cgocall -trimpath=false $$(go list -f '{{if .CgoFiles}}{{.Dir}}{{end}}' ./...)
 	GOOS=js GOARCH=wasm CGO_ENABLED=0 go vet ./cmd/verifier
 	go run $(STATICCHECK) ./...
 	@sh cmd/lint/scripts.sh

@@ -9,7 +9,7 @@ files=$({ changed HEAD; git ls-files --others --exclude-standard '*.go'; } | sor
 unformatted=$(gofmt -l $files)
 [ -z "$unformatted" ] || { echo "gofmt: $unformatted"; exit 1; }
 packages=$(for f in $files; do echo "./$(dirname "$f")"; done | sort -u)
-go vet $packages
+go vet -cgocall=false $packages
 go run "$STATICCHECK" $packages
 # Parallel tests wait more than they compute: more of them than there are processors.
 go test -vet=off -short -parallel 8 $packages

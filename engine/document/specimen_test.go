@@ -43,7 +43,7 @@ func draw(t testing.TB, f mrz.Format, seed uint64, photographed bool) *specimen.
 func TestReadsHundredSpecimens(t *testing.T) {
 	e := enginetest.Shared(t)
 	seeds, printed := uint64(testtier.Sweep(8, 20)), uint64(testtier.Sweep(2, 4))
-	if testing.Short() { // the race detector is slow, and interested in concurrency alone
+	if testing.Short() {
 		seeds = 2
 	}
 	type outcome struct {
