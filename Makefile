@@ -25,7 +25,8 @@ ATONCE       = $(shell echo $$(( $$(nproc) + 1 )))
 HANGS       := 40m
 # More flags for go test, such as -shuffle=on or -count=1.
 TESTFLAGS   :=
-GOTEST       = go test -vet=off -timeout $(HANGS) -p $(ATONCE) -parallel $(ATONCE) $(TESTFLAGS)
+# GOGC trades memory for a tenth of the CPU time.
+GOTEST       = GOGC=300 go test -vet=off -timeout $(HANGS) -p $(ATONCE) -parallel $(ATONCE) $(TESTFLAGS)
 # The slowest packages start first, so that no core is idle at the end.
 LONGEST     := ./cmd/gatehouse ./appliance ./appliance/web/console ./cluster
 # The tests of these programs belong to 'make test-full' as a whole.
@@ -33,14 +34,14 @@ TOOLS       := ./cmd/eval/... ./cmd/chaos/...
 packages     = $(patsubst gatehouse%,.%,$(shell go list $1))
 PRODUCT      = $(LONGEST) $(filter-out $(LONGEST) $(call packages,$(TOOLS)),$(call packages,./...))
 
-# The race detector runs on every library except ALONE, which have no concurrency.
+# The race detector runs on every library whose code or tests may be concurrent.
 # The SLOW ones take minutes with it, so they are left to 'make chaos'. The journeys cannot keep real time with it.
-ALONE       := ./engine/specimen ./engine/specimen/forgery ./engine/document ./store/audit ./store/audit/index
+CONCURRENT   = $(shell grep -rlE --include='*.go' '^\s*go |\.Go\W|AfterFunc|"sync|synctest|httptest|appliancetest' ./appliance ./cluster ./engine ./store | xargs dirname)
 SLOW        := ./appliance/web/rest ./appliance/web/console ./appliance/ops/keyrotation ./appliance/kyc/measurement \
-               ./engine ./engine/face ./engine/picture ./store/audit/segment
-RACED        = $(filter-out $(ALONE) $(SLOW) ./appliance/web/capture/journey,$(filter ./engine% ./store% ./cluster% ./appliance%,$(PRODUCT)))
+               ./engine ./engine/document ./engine/picture ./store/audit ./store/audit/index ./store/audit/segment
+RACED        = $(filter-out $(SLOW) ./appliance/web/capture/journey,$(filter $(CONCURRENT),$(PRODUCT)))
 # The race detector would make the loops over pixels in these packages take ten times as long. 'make chaos' pays that.
-PIXELS      := gatehouse/engine/picture gatehouse/engine/recapture gatehouse/engine/specimen/... image/... golang.org/x/image/...
+PIXELS      := $(addprefix gatehouse/engine/,picture document face recapture specimen/...) image/... golang.org/x/image/...
 
 OAPI        := github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen@v2.8.2
 ESBUILD     := github.com/evanw/esbuild/cmd/esbuild@v0.28.2

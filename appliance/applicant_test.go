@@ -15,6 +15,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen"
+	"gatehouse/store/testtier"
 )
 
 // passportOf draws a passport with the portrait of appliancetest.Evidence and a fixed number.
@@ -56,6 +57,7 @@ func verdict(t *testing.T, c *appliancetest.Client, request string, document []b
 }
 
 func TestIsItTheApplicantsDocument(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	n := appliancetest.Start(t)
 	born := time.Date(1974, 8, 12, 0, 0, 0, 0, time.UTC)

@@ -68,6 +68,7 @@ func wantPresence(t *testing.T, c *appliancetest.Client, id string, document, se
 }
 
 func TestChallengeIsOfTheSelfiesPerson(t *testing.T) {
+	testtier.Sequential(t)
 	t.Parallel()
 	if enginetest.Pack(t).IsStarter() {
 		t.Skip("the starter pack's liveness model refuses the simulated customer")

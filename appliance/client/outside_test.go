@@ -6,10 +6,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 // A program in another module builds from this checkout alone, without a C compiler, and gets a response.
 func TestOutsideProgram(t *testing.T) {
+	testtier.Full(t)
 	dir := t.TempDir()
 	program, ca := filepath.Join(dir, "outside"), filepath.Join(dir, "ca.pem")
 	build := exec.Command("go", "build", "-o", program, ".")

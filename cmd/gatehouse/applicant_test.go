@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestVerifyComparesTheExpectedIdentity(t *testing.T) {
@@ -43,6 +45,7 @@ func TestExpectedIdentityIsSent(t *testing.T) {
 }
 
 func TestSpecimenIsAcceptedOnlyOnRequest(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	for _, c := range []struct {
 		variable, flag string

@@ -34,6 +34,7 @@ func TestBenchVerify(t *testing.T) {
 }
 
 func TestBenchVerifyRefuses(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	gatehouse(t, "bench", "verify", "--json", "--duration", "0s").fails(t, 2, "", "--duration")
 	gatehouse(t, "bench", "verify", "--json", "--device", "cuda:0").fails(t, 2, "", "--runtime")

@@ -145,6 +145,7 @@ func TestConfigTypos(t *testing.T) {
 // The check works beside a running node. A node that has run starts with a file that release
 // 0.3.0 misread, reads it the same way, and says so.
 func TestConfigOfAnExistingNode(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := serve(t, "--listen", testport.Reserve(t))
 	text := fmt.Sprintf("data: %s\nlisten: %s\n", s.Data, strings.TrimPrefix(s.Address, "https://"))

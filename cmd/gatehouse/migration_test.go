@@ -7,11 +7,13 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
 // A bank moves from the earlier built-in pack to the current one, and finds its known faces at every step.
 func TestModelMigration(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	builtin := enginetest.Packs(t)
 	next, old := builtin[0].Name(), builtin[1].Name()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 )
 
@@ -36,6 +37,7 @@ func TestIntegrationGuide(t *testing.T) {
 
 // TestRestoreProcedure follows the page from a trial, through the loss of the server, to undoing a change.
 func TestRestoreProcedure(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	mnt, err := os.MkdirTemp("/dev/shm", "gatehouse-test-") // the installer refuses a backup in /tmp
 	if err != nil {

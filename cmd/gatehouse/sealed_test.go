@@ -93,6 +93,7 @@ func TestASealedNodeAnswersThreeThings(t *testing.T) {
 }
 
 func TestUnsealByPassphrase(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s, _ := sealedNode(t)
 	s.as(t, "admin", "unseal", "--file", "--json").fails(t, 3, "", "cannot find its key file "+s.Data+".seal")

@@ -54,6 +54,7 @@ func (s *served) unstick(t *testing.T) {
 }
 
 func TestStuckDirectory(t *testing.T) {
+	testtier.Full(t)
 	t.Parallel()
 	s := &served{dir: t.TempDir()}
 	in := func(name string) string { return filepath.Join(s.dir, name) }

@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 func (w *world) startEpoch(epoch uint64, beyond ...*command.Signed) *command.Command {
@@ -174,6 +175,7 @@ func TestEpochsThatAreRefused(t *testing.T) {
 
 // A closed log's segments are sealed, read and checked like any other's.
 func TestSealingAClosedLog(t *testing.T) {
+	testtier.Sequential(t)
 	w, all := grown(t)
 	w.ok(w.startEpoch(2))
 	n := 0

@@ -18,6 +18,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 func (w *world) cosign(log string, size uint64, witness string) *command.Command {
@@ -30,6 +31,7 @@ func (w *world) seal(log string, until int) *command.Command {
 
 // Growing a log by a segment is slow, so it is done once.
 func TestSealing(t *testing.T) {
+	testtier.Sequential(t)
 	w, all := grown(t)
 	must(t, w.s.Close())
 	for _, test := range []struct {

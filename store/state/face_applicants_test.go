@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 const month = 30 * 24 * time.Hour
@@ -136,6 +137,7 @@ func TestTheSecondApplicantMustSearchAgain(t *testing.T) {
 // Faces from an earlier release are sorted into lists once the version is active, some with each entry, while
 // erasures, decisions and enrolments continue.
 func TestFacesOfEarlierReleasesAreSorted(t *testing.T) {
+	testtier.Sequential(t)
 	w := founded(t)
 	outcomes := []string{state.Approved, state.Rejected, state.InReview}
 	want := map[string][]string{}

@@ -11,6 +11,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // small is the file of a state, without the pages that bbolt keeps for later.
@@ -30,6 +31,7 @@ func small(t *testing.T) []byte {
 // A damaged file never crashes the process. It is refused, unless the damage is in rows rather than in the
 // page tree.
 func TestDamagedFiles(t *testing.T) {
+	testtier.Sequential(t)
 	good := small(t)
 	page := os.Getpagesize()
 	r := rand.New(rand.NewPCG(8, 10))

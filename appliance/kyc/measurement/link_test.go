@@ -23,6 +23,7 @@ func rotated(p *picture.Picture, degrees float64) *picture.Picture {
 // An identity card has its portrait on the side without the MRZ. Another face in that picture must not replace it, although the
 // face detector then often misses the card's own portrait.
 func TestFaceBesideACard(t *testing.T) {
+	testtier.Full(t)
 	e := enginetest.Cached(t)
 	v := measurement.New(e, rules(t), clock(today)).WithSpecimenWaiver()
 	stolen, face := draw(t, mrz.TD1, 12, headOf(t, e, "biden")), headOf(t, e, "obama")

@@ -10,6 +10,7 @@ import (
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/picture"
+	"gatehouse/store/testtier"
 )
 
 // The upload check and the full verification refuse the same pictures, for the same reasons.
@@ -52,6 +53,7 @@ func TestLookIsAsAVerification(t *testing.T) {
 
 // The defective side is named if it is known.
 func TestSideAtFault(t *testing.T) {
+	testtier.Full(t)
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	front, back := sides(t, draw(t, mrz.TD1, 7, nil))
 	blurred := func(b []byte) []byte {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/google/cel-go/cel"
 
@@ -61,8 +62,10 @@ type compiledRule struct {
 // maximum.
 const costLimit = 20_000
 
-// Default compiles the built-in rule set.
-func Default() (*Rules, error) { return Compile(defaultSet) }
+// Default returns the built-in rule set. It is compiled once, because rules never change after that.
+func Default() (*Rules, error) { return compiledDefault() }
+
+var compiledDefault = sync.OnceValues(func() (*Rules, error) { return Compile(defaultSet) })
 
 // DefaultSource returns the source of the default set.
 func DefaultSource() []byte { return bytes.Clone(defaultSet) }

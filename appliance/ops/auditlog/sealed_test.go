@@ -157,6 +157,7 @@ func (s *story) told(t *testing.T, w *world, l *auditlog.Service) {
 
 // Sealing a segment does not change searches, reads, proofs or exports, whatever happens to the index.
 func TestSealedLog(t *testing.T) {
+	testtier.Full(t)
 	testtier.Sequential(t)
 	w := shared.world(t)
 	l := w.service(t)

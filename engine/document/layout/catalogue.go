@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 //go:embed builtin/*.yaml
@@ -20,8 +21,12 @@ type Catalogue struct {
 	countries countries
 }
 
-// NewCatalogue parses the built-in layouts.
-func NewCatalogue() (*Catalogue, error) {
+// NewCatalogue returns the built-in layouts. They are parsed once, because a catalogue never changes.
+func NewCatalogue() (*Catalogue, error) { return builtinCatalogue() }
+
+var builtinCatalogue = sync.OnceValues(parseBuiltin)
+
+func parseBuiltin() (*Catalogue, error) {
 	names, err := fs.Glob(builtinFiles, "builtin/*.yaml")
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"gatehouse/engine/enginetest"
+	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
 	"gatehouse/ui/chromium"
@@ -84,6 +85,7 @@ func (b auditorTab) accessible(name string) {
 }
 
 func TestPageInUse(t *testing.T) {
+	testtier.Full(t)
 	page, chrome := buildPage(t), tabtest.Browser(t, &x509.Certificate{})
 	open := func(t *testing.T) auditorTab {
 		b := auditorTab{tabtest.Open(chrome, t), t}
