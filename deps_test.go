@@ -54,9 +54,9 @@ var mayImport = map[string][]string{
 }
 
 // testOnly packages may be imported by tests, by each other, and by a group that names them exactly.
-var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest", "store/earlier",
-	"store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testtier", "store/testwait", "appliance/kyc/kyctest", "ui/chromium/tabtest",
-	"appliance/base/egress/egresstest", "appliance/web/capture/journey"}
+var testOnly = []string{"engine/enginetest", "engine/onnx/onnxtest", "engine/specimen/forgery", "engine/specimen/head", "appliance/appliancetest",
+	"store/earlier", "store/backup/s3test", "store/keys/hsm/hsmtest", "store/testport", "store/testtier", "store/testwait", "appliance/kyc/kyctest",
+	"ui/chromium/tabtest", "appliance/base/egress/egresstest", "appliance/web/capture/journey"}
 
 type listedPackage struct {
 	ImportPath, Name, Doc string

@@ -41,7 +41,8 @@ func TestReport(t *testing.T) {
 	if err := report(&out, strings.NewReader(string(events))); !errors.Is(err, errFailed) {
 		t.Errorf("the report ends with %v", err)
 	}
-	for _, want := range []string{"ok  \tm/good", "the cause", "FAILED m/bad TestBad\n", "in the background", "FAILED m/dying", "undefined: missing", "FAILED m/broken\n"} {
+	for _, want := range []string{"ok  \tm/good", "the cause", "FAILED m/bad TestBad\n",
+		"in the background", "FAILED m/dying", "undefined: missing", "FAILED m/broken\n"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the report lacks %q", want)
 		}
