@@ -25,10 +25,9 @@ ATONCE       = $(shell echo $$(( $$(nproc) + 1 )))
 HANGS       := 40m
 # More flags for go test, such as -shuffle=on or -count=1.
 TESTFLAGS   :=
-# GOGC trades memory for a tenth of the CPU time.
-GOTEST       = GOGC=300 go test -vet=off -timeout $(HANGS) -p $(ATONCE) -parallel $(ATONCE) $(TESTFLAGS)
+GOTEST       = go test -vet=off -timeout $(HANGS) -p $(ATONCE) -parallel $(ATONCE) $(TESTFLAGS)
 # The slowest packages start first, so that no core is idle at the end.
-LONGEST     := ./cmd/gatehouse ./appliance ./appliance/web/console ./cluster
+LONGEST     := ./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/rest ./store/state ./engine/document ./cluster
 # The tests of these programs belong to 'make test-full' as a whole.
 TOOLS       := ./cmd/eval/... ./cmd/chaos/...
 packages     = $(patsubst gatehouse%,.%,$(shell go list $1))
@@ -346,6 +345,7 @@ chaos-journeys: assets
 chaos-races: assets
 	@sh cmd/deps.sh test
 	$(GOTEST) -race -short $(SLOW)
+	GATEHOUSE_TEST_TIER=chaos $(GOTEST) -race -short -parallel 1 ./appliance ./appliance/web/manualserver
 
 # Upgrades and rollbacks between releases. They build other releases, which takes minutes.
 chaos-releases: assets manual

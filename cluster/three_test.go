@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -114,7 +115,7 @@ func (c *threeNodes) open(t testing.TB, s *seat, how cluster.StartMode) {
 	c.address[s.id] = listener.Addr().String()
 	c.mu.Unlock()
 	log := slog.New(slog.DiscardHandler)
-	if testing.Verbose() {
+	if os.Getenv("GATEHOUSE_TEST_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug})).With("node", s.id)
 	}
 	s.port = peer.New(peer.Config{Listener: listener, Cluster: "clu_a", Node: s.id, Directory: directory{c, s.id}, Log: log, Now: time.Now,

@@ -11,6 +11,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -183,7 +184,7 @@ func (n *node) slot(s *keys.Store) error {
 func (n *node) open(t testing.TB, how cluster.StartMode) {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	if testing.Verbose() {
+	if os.Getenv("GATEHOUSE_TEST_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", n.id)
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")

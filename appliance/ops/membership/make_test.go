@@ -118,7 +118,7 @@ func founded(t testing.TB) *house {
 func (n *node) open(t testing.TB, how cluster.StartMode) {
 	t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	if testing.Verbose() {
+	if os.Getenv("GATEHOUSE_TEST_LOG") != "" {
 		log = slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", n.name)
 	}
 	if n.log != nil {
