@@ -30,7 +30,7 @@ GOTEST       = go test -vet=off -timeout $(HANGS) -p $(ATONCE) -parallel $(ATONC
 LONGEST     := ./appliance ./cmd/gatehouse ./appliance/web/console ./appliance/web/rest ./store/state ./engine/document ./cluster
 # The tests of these programs belong to 'make test-full' as a whole.
 TOOLS       := ./cmd/eval/... ./cmd/chaos/...
-packages     = $(patsubst gatehouse%,.%,$(shell go list $1))
+packages     = $(patsubst gatehouse%,.%,$(shell go list -e $1))
 PRODUCT      = $(LONGEST) $(filter-out $(LONGEST) $(call packages,$(TOOLS)),$(call packages,./...))
 
 # The race detector runs on every library whose code or tests may be concurrent.

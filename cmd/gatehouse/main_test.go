@@ -1,5 +1,5 @@
-// Black box: the binary is built as the release is, and run as a user runs it. Commands that
-// only call a node or read files run in the process of the test.
+// Black box: the binary is built as the release is, but with a cache of inferences, and run as a user runs it.
+// Commands that only call a node or read files run in the process of the test.
 package main_test
 
 import (

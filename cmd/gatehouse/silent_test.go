@@ -16,6 +16,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gatehouse/engine/onnx/onnxtest"
 	"gatehouse/store/testtier"
 )
 
@@ -43,7 +44,7 @@ func TestNothingLeavesTheMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := exec.CommandContext(t.Context(), self, "-test.run=^"+t.Name()+"$", "-test.v")
-	c.Env = append(os.Environ(), aloneVariable+"="+filepath.Dir(binary))
+	c.Env = append(os.Environ(), aloneVariable+"="+filepath.Dir(binary), onnxtest.Variable+"=") // The runtime must really run.
 	c.SysProcAttr = alone()
 	out, err := c.CombinedOutput()
 	if c.Process == nil {

@@ -6,7 +6,6 @@ import (
 	"gatehouse/store/backup/s3test"
 )
 
-// 'make test' runs this first, so that the packages that need the server do not each build it.
 func TestServerStarts(t *testing.T) {
 	s := s3test.Start(t)
 	s.CreateBucket(t, "locked", s3test.BucketOptions{LockDays: 7})
