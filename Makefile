@@ -146,7 +146,7 @@ test-full: lint gatehouse
 	@marked=$$(go run ./cmd/tests full $(PRODUCT)); { failed=0; \
 		$(GOTEST) -json $$marked || failed=1; \
 		$(GOTEST) -json $(TOOLS) || failed=1; \
-		$(GOTEST) -json -short -race $(PIXELS:%=-gcflags=%=-race=false) $(RACED) || failed=1; \
+		$(GOTEST) -json -short -race -parallel 2 $(PIXELS:%=-gcflags=%=-race=false) $(RACED) || failed=1; \
 		exit $$failed; } | go run ./cmd/tests report build/test-full.json
 
 # Prints the slowest packages and tests of the last 'make test', or of RUN=test-full.

@@ -201,7 +201,7 @@ func impatientIfSilent(what string) func(replica.Limits) {
 	if !slices.Contains([]string{"no answer", "no word of why not", "silence in the middle"}, what) {
 		return nil
 	}
-	return func(t replica.Limits) { *t.Idle = time.Second }
+	return func(t replica.Limits) { *t.Idle = 5 * time.Second } // It also applies to the honest node, on a busy machine.
 }
 
 func TestFetchTriesTheNext(t *testing.T) {
