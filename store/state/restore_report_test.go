@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 const erasureKinds = "subject_erased subject_deleted_by_retention blocklist_entry_removed "
@@ -99,6 +100,7 @@ func summary(report []state.RestoreNote) (all []string) {
 
 // With few changes between the two states, one item cannot cover for another that is missing.
 func TestInheritReportsEveryChangedTable(t *testing.T) {
+	testtier.Sequential(t)
 	story, _ := tellAt(t, 7, command.Version, 600)
 	for back := 20; back < 600; back += 29 {
 		inherit(t, replayed(t, story.entries[:back]), replayed(t, story.entries[:min(back+6, 600)]))

@@ -10,6 +10,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 const day = int64(24 * time.Hour)
@@ -321,6 +322,7 @@ func TestAWrongClockDeletesNothing(t *testing.T) {
 // Over seven years, storage stops growing once retention takes effect. Replaying the log gives the same
 // state.
 func TestStoredBytesStayFlat(t *testing.T) {
+	testtier.Sequential(t)
 	r := rand.New(rand.NewPCG(5, 5))
 	w := foundedAt(t, 4)
 	w.kept(periods(24, 36, 60))

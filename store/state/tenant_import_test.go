@@ -21,6 +21,7 @@ import (
 	"gatehouse/store/audit/segment"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 // source has an approved customer, a case and a submitted session in ten_a, which also administers its cluster. Its
@@ -367,6 +368,7 @@ func TestImportedSegmentsHaveTheirOwnFiles(t *testing.T) {
 }
 
 func TestImportedLogIsSealed(t *testing.T) {
+	testtier.Sequential(t)
 	from, w := source(t), target(t)
 	for from.size("ten_a") < segment.Leaves {
 		c := from.command(command.Type_RECORD, "ten_a", nil)

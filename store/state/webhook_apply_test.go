@@ -13,6 +13,7 @@ import (
 
 	"gatehouse/store/command"
 	"gatehouse/store/state"
+	"gatehouse/store/testtier"
 )
 
 func (w *world) addWebhook(id string, types ...string) *command.Command {
@@ -139,6 +140,7 @@ func TestGivenUpAndSentAgain(t *testing.T) {
 
 // A receiver that is down for long costs a bounded number of rows.
 func TestOutboxIsBounded(t *testing.T) {
+	testtier.Sequential(t)
 	w := foundedAt(t, 4)
 	w.ok(w.addWebhook("whk_1"))
 	// Each session expires and is erased: two events.

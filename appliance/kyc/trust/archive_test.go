@@ -8,9 +8,12 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"gatehouse/store/testtier"
 )
 
 func TestArchivesAreBounded(t *testing.T) {
+	testtier.Sequential(t)
 	b := newBank(t)
 	archive := func(fill func(*zip.Writer)) Change {
 		var buf bytes.Buffer
