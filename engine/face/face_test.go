@@ -292,3 +292,19 @@ func TestRefuses(t *testing.T) {
 		t.Errorf("landmarks in one point: %v", err)
 	}
 }
+
+func TestCompareAtTheThresholds(t *testing.T) {
+	e := enginetest.Shared(t)
+	m := e.Pack().Calibration.Match
+	const margin = 1e-4
+	for _, c := range []struct {
+		similarity    float64
+		match, review bool
+	}{{m.Review - margin, false, false}, {m.Review + margin, false, true}, {m.Match - margin, false, true}, {m.Match + margin, true, false}} {
+		got, err := e.Faces.Compare(face.Template{Model: m.EmbeddingID, Vector: []float32{1}},
+			face.Template{Model: m.EmbeddingID, Vector: []float32{float32(c.similarity)}})
+		if err != nil || got.Match != c.match || got.Review != c.review {
+			t.Errorf("similarity %.4f: %+v, %v", c.similarity, got, err)
+		}
+	}
+}

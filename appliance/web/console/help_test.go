@@ -26,9 +26,11 @@ func TestEveryPageOfTheMenuLinksToTheManual(t *testing.T) {
 		p.get(t, entry[1]).want(t, 200).has(t, `<a href="/manual/">`, `id="help"`)
 	}
 	p.get(t, "/console/backups").has(t, `href="/manual/runbook.html#the-backup-is-missing-or-fails"`)
-	b := open(t, n, p)
-	b.goTo("/console/backups")
-	b.reach("manual links", `document.querySelector("#help")`)
+	t.Run("in a browser", func(t *testing.T) { // The tab must be closed before the restart, or its late requests fail.
+		b := open(t, n, p)
+		b.goTo("/console/backups")
+		b.reach("manual links", `document.querySelector("#help")`)
+	})
 
 	n.Restart(t, func() { n.LoseKeyFile(t) })
 	p.get(t, "/console/backups").want(t, http.StatusServiceUnavailable).has(t, `<a href="/manual/">`, `href="/manual/runbook.html#a-node-is-sealed"`)
