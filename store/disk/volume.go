@@ -32,11 +32,21 @@ func Lock(path string) (io.Closer, error) {
 	}
 	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 	if err == nil {
-		return f, nil // never remove the file: two processes could then hold the lock
+		return lockFile{f}, nil // never remove the file: two processes could then hold the lock
 	}
 	f.Close()
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return nil, fmt.Errorf("%s %w", path, ErrLocked)
 	}
 	return nil, &os.PathError{Op: "flock", Path: path, Err: err}
+}
+
+// lockFile is a file whose lock is held.
+type lockFile struct{ file *os.File }
+
+// Close releases the lock before it closes the file. A child process that is being started shares the descriptor for a
+// moment, and would otherwise keep the lock.
+func (l lockFile) Close() error {
+	_ = unix.Flock(int(l.file.Fd()), unix.LOCK_UN) // closing releases it too, only later
+	return l.file.Close()
 }
