@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
+	"gatehouse/store/testwait"
 )
 
 func TestSetup(t *testing.T) {
@@ -68,30 +69,21 @@ func TestShares(t *testing.T) {
 		return admin.Do(t, "POST", "/v1/seal/open", appliancetest.JSON(map[string]string{"share": share}))
 	}
 	open("nonsense").Want(t, 422).Refused(t, "wrong-secret")
-	deadline := time.Now().Add(5 * time.Minute)
-	for { // wrong ones delay the next
-		a := open(slot.Shares[2])
-		if a.Status == 200 {
-			if a.Text(t, "sealed") != "true" || a.Text(t, "shares_given") != "1" || a.Text(t, "shares_needed") != "2" {
-				t.Errorf("%s", a.Body)
+	afterDelay := func(share string) (a *appliancetest.Response) {
+		testwait.For(t, "the delay after a wrong share to end", func() bool {
+			if a = open(share); a.Status == 429 {
+				retryAfter(t, a)
 			}
-			break
-		}
-		retryAfter(t, a.Want(t, 429))
-		if time.Now().After(deadline) {
-			t.Fatal("the delay does not end")
-		}
-		time.Sleep(200 * time.Millisecond)
+			return a.Status != 429
+		})
+		return a.Want(t, 200)
+	}
+	if a := afterDelay(slot.Shares[2]); a.Text(t, "sealed") != "true" || a.Text(t, "shares_given") != "1" || a.Text(t, "shares_needed") != "2" {
+		t.Errorf("%s", a.Body)
 	}
 	open(slot.Shares[2]).Refused(t, "wrong-secret") // the same again
-	for time.Now().Before(deadline) {
-		if a := open(slot.Shares[0]); a.Status == 200 {
-			if a.Text(t, "sealed") != "false" {
-				t.Errorf("%s", a.Body)
-			}
-			break
-		}
-		time.Sleep(200 * time.Millisecond)
+	if a := afterDelay(slot.Shares[0]); a.Text(t, "sealed") != "false" {
+		t.Errorf("%s", a.Body)
 	}
 	if s := n.Home.Key(t, access.Operator).Do(t, "POST", "/v1/sessions/"+id+"/submit?wait=30s", nil).Want(t, 200); s.Text(t, "state") != "approved" {
 		t.Errorf("after the seal was opened: %s", s.Body)

@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
-	"time"
 
 	"gatehouse/cluster"
 	"gatehouse/cluster/peer"
@@ -34,7 +33,8 @@ func TestKilledInAnyPlace(t *testing.T) {
 		l := &load{told: said}
 		loads = append(loads, l)
 		l.from(t, c.nodes[:]...)
-		time.Sleep(200 * time.Millisecond)
+		before := l.answered()
+		testwait.For(t, "the load", func() bool { return l.answered() > before+50 })
 		for _, s := range killed {
 			must(t, s.port.Close()) // no more responses from here on
 		}

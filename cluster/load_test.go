@@ -151,7 +151,7 @@ func TestAMemberThatWasRemoved(t *testing.T) {
 	said.insist(t, gone)
 	must(t, leader.node.RemoveServer(t.Context(), gone.id))
 	c.remove(gone)
-	term, started := leader.node.Status().Term, time.Now()
+	term := leader.node.Status().Term
 	var both sync.WaitGroup
 	both.Go(func() { unavailable(t, "a write", write(gone, kilobyte())) })
 	both.Go(func() { unavailable(t, "a read", gone.node.Read) })
@@ -159,7 +159,7 @@ func TestAMemberThatWasRemoved(t *testing.T) {
 	if err := gone.node.AddNonvoter(t.Context(), "nod_9"); err == nil {
 		t.Error("it adds a member")
 	}
-	time.Sleep(time.Until(started.Add(2 * time.Second))) // it stands for election
+	testwait.For(t, "it to give up on the leader", func() bool { return gone.node.Status().Leader == "" })
 	if s := leader.node.Status(); s.Term != term || s.Role != "leader" {
 		t.Errorf("%+v, the term was %d", s, term)
 	}

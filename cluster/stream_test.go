@@ -11,8 +11,9 @@ import (
 )
 
 // A stream that stalls mid-message is closed, which unblocks its reader. Raft does nothing else meanwhile.
-func TestAStreamThatStalls(t *testing.T) {
-	t.Parallel()
+func TestAStreamThatStalls(t *testing.T) { synctest.Test(t, streamThatStalls) }
+
+func streamThatStalls(t *testing.T) {
 	const stall = 100 * time.Millisecond
 	here, there := net.Pipe()
 	s := &raftConn{Conn: here, stall: stall, accepted: true}

@@ -22,6 +22,15 @@ func quick(t replica.Limits) {
 	*t.Pass, *t.Gap, *t.Shun = 50*time.Millisecond, 5*time.Millisecond, 20*time.Millisecond
 }
 
+// afterPasses returns once the node has begun and completed two more passes.
+func (m *node) afterPasses(t *testing.T) {
+	t.Helper()
+	for range 3 {
+		last := m.Stats().LastPass
+		testwait.For(t, "another pass", func() bool { return m.Stats().LastPass.After(last) })
+	}
+}
+
 func hasAll(m *node, names []string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool { return !m.whole(name) })
 }
@@ -201,7 +210,7 @@ func TestLost(t *testing.T) {
 	c.mu.Lock()
 	c.named = []string{gone, rotten}
 	c.mu.Unlock()
-	time.Sleep(300 * time.Millisecond)
+	a.afterPasses(t)
 	if _, lost, _ := a.told(); len(lost) != 0 || a.Stats().Lost != 0 {
 		t.Fatalf("lost with a node down: %v", lost)
 	}
@@ -226,7 +235,7 @@ func TestLost(t *testing.T) {
 	if !a.whole(gone) {
 		t.Error("repaired, and not whole")
 	}
-	time.Sleep(200 * time.Millisecond)
+	a.afterPasses(t)
 	if _, lost, _ := a.told(); len(lost) != 2 || a.Stats().Lost != 1 {
 		t.Errorf("told %v, %+v", lost, a.Stats())
 	}
@@ -348,7 +357,6 @@ func TestHealingOntoABrokenDisk(t *testing.T) {
 	}
 	a.run(t)
 	testwait.For(t, "Stop is told", func() bool { _, _, s := a.told(); return len(s) == 1 && errors.Is(s[0], blob.ErrSync) })
-	time.Sleep(100 * time.Millisecond)
 	if n := b.gets.Load(); n != 1 {
 		t.Errorf("after the disk failed it goes on: %d transfers", n)
 	}

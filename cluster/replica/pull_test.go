@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,7 +50,9 @@ func TestManyOpenOne(t *testing.T) {
 	name := keep(t, plain, b)
 	h := b.Handler()
 	b.instead(func(w http.ResponseWriter, q *http.Request) {
-		time.Sleep(100 * time.Millisecond) // all of them are there by then
+		for replica.Waiting(a.Replica, name) < 32 && q.Context().Err() == nil {
+			runtime.Gosched()
+		}
 		h.ServeHTTP(w, q)
 	})
 	var wg sync.WaitGroup

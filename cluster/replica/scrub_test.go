@@ -38,7 +38,9 @@ func TestScrub(t *testing.T) {
 		repaired, lost, _ := a.told()
 		return len(repaired) == 3 && len(lost) == 1 && lost[0] == alone
 	})
-	time.Sleep(300 * time.Millisecond) // more scrubs and passes
+	scrubbed := a.Stats().LastScrub
+	testwait.For(t, "another scrub", func() bool { return a.Stats().LastScrub.After(scrubbed) })
+	a.afterPasses(t)
 	if repaired, lost, _ := a.told(); len(repaired) != 3 || len(lost) != 1 {
 		t.Errorf("repaired %v, lost %v", repaired, lost)
 	}

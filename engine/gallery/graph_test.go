@@ -3,11 +3,11 @@ package gallery_test
 import (
 	"context"
 	"errors"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/specimen"
@@ -358,9 +358,14 @@ func TestGraphAllAtOnce(t *testing.T) {
 			}
 		}
 	})
+	var compactions atomic.Int64
 	group.Go(func() {
-		for !over.Load() {
-			time.Sleep(200 * time.Millisecond)
+		for last := newest.Load(); !over.Load(); runtime.Gosched() {
+			if newest.Load() < last+100 {
+				continue
+			}
+			last = newest.Load()
+			compactions.Add(1)
 			if err := g.Compact(); err != nil {
 				t.Error(err)
 			}
@@ -368,10 +373,10 @@ func TestGraphAllAtOnce(t *testing.T) {
 			g.GraphRecall()
 		}
 	})
-	time.Sleep(2 * time.Second) // the length of the stress run; the check below does not depend on it
-	testwait.For(t, "a search to find somebody", func() bool { return found.Load() > 0 })
+	testwait.For(t, "compactions and matches", func() bool { return compactions.Load() >= 5 && found.Load() > 0 })
 	g.Close()
-	time.Sleep(100 * time.Millisecond)
+	closed := newest.Load()
+	testwait.For(t, "calls after Close", func() bool { return newest.Load() > closed+100 })
 	over.Store(true)
 	group.Wait()
 }

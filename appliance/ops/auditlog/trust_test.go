@@ -10,6 +10,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/audit/trust"
 	"gatehouse/store/command"
+	"gatehouse/store/testwait"
 )
 
 // The last checkpoint before a recovery closed a log verifies against the later policy, also after key
@@ -44,7 +45,8 @@ func TestPolicyOfAClosedLog(t *testing.T) {
 		}
 	}
 	verifies("after the epoch", 4)
-	time.Sleep(1100 * time.Millisecond) // key creation times have one-second resolution
+	second := time.Now().Unix() // the resolution of a key's creation time
+	testwait.For(t, "the next second", func() bool { return time.Now().Unix() > second })
 	c := access.Caller{Tenant: bank}
 	must(t, l.RotateSigningKey(ctx, c, nil))
 	must(t, l.RetireSigningKey(ctx, c, true, nil))

@@ -66,7 +66,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 		first[n] = notAfter(t, h.nodes[(i+1)%3], n)
 	}
 	h.ahead.Store(int64(pki.Lifetime*2/3 - time.Hour))
-	time.Sleep(3 * time.Second) // three polls
+	h.nodes[0].afterPolls(t, 2)
 	for i, n := range h.nodes {
 		if got := notAfter(t, h.nodes[(i+1)%3], n); !got.Equal(first[n]) {
 			t.Errorf("%s was renewed before two thirds", n.name)
@@ -82,7 +82,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 		return true
 	})
 	h.ahead.Store(int64(pki.Lifetime + time.Hour)) // the first ones have expired
-	time.Sleep(2 * time.Second)
+	h.nodes[0].afterPolls(t, 2)
 	for _, n := range h.nodes {
 		if o := n.overview(t); !o.Quorum {
 			t.Errorf("%s: %+v", n.name, o)

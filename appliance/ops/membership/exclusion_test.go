@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"strings"
 	"testing"
-	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/cluster"
@@ -34,7 +33,7 @@ func TestRemovedWhileItWasOff(t *testing.T) {
 		!strings.Contains(advice, "wipe its directory") {
 		t.Errorf("what to do:\n%s", advice)
 	}
-	time.Sleep(3 * time.Second) // three polls, but one log line
+	b.afterPolls(t, 2) // they add no line to the log
 	b.stop()
 	if log := b.log.String(); strings.Count(log, "is excluded from its cluster") != 1 || !strings.Contains(log, "wipe its directory") {
 		t.Errorf("its log:\n%s", log)

@@ -195,6 +195,13 @@ func (n *node) run() {
 	n.end = func() { stop(); n.port.Close(); <-ran; end() }
 }
 
+// afterPolls returns once the node has begun and completed that many polls.
+func (n *node) afterPolls(t testing.TB, polls int64) {
+	t.Helper()
+	from := n.Polls()
+	testwait.For(t, "more polls", func() bool { return n.Polls() > from+polls })
+}
+
 // stop stops the node and keeps its files.
 func (n *node) stop() {
 	if n.end != nil {

@@ -321,7 +321,7 @@ func TestRotationWaitsForTheDisk(t *testing.T) {
 	if by := certifiedBy(t, a, a); by != before {
 		t.Errorf("certified by %s, want %s", by, before)
 	}
-	time.Sleep(2 * time.Second) // two polls
+	a.afterPolls(t, 2)
 	if r := a.rotation(t); r.Phase != membership.Introducing {
 		t.Errorf("%+v", r)
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 	"testing"
-	"time"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -15,24 +14,18 @@ import (
 	"gatehouse/store/testwait"
 )
 
-// stable is how long a node must have kept up before it votes.
-const stable = 10 * time.Second
-
 // The number of voters is odd: of two nodes one votes, of three all.
 func TestAnOddNumberVotes(t *testing.T) {
 	t.Parallel()
 	h := founded(t)
 	a := h.nodes[0]
-	joined := time.Now()
 	h.join(t, "b", "")
-	time.Sleep(4 * time.Second)
+	a.afterPolls(t, 3)
+	joined := a.Polls()
 	h.join(t, "c", "")
-	for time.Since(joined) < stable+3*time.Second { // b has been stable since ten
-		// The deadline is checked again because the answer may arrive after it.
-		if v := a.voters(t); len(v) != 1 && time.Since(joined) < stable+3*time.Second {
-			t.Fatalf("%v vote after %v", v, time.Since(joined))
-		}
-		time.Sleep(50 * time.Millisecond)
+	testwait.For(t, "another voter", func() bool { return len(a.voters(t)) > 1 })
+	if polls := a.Polls() - joined; polls < membership.StablePolls-1 { // the last poll may not be complete
+		t.Errorf("%v vote %d polls after the third node joined", a.voters(t), polls)
 	}
 	testwait.For(t, "all three vote", func() bool { return len(a.voters(t)) == 3 })
 	if _, err := a.Finalise(t.Context(), access.Caller{}); err != nil {
@@ -46,15 +39,12 @@ func TestNoVoteWhileOneIsAway(t *testing.T) {
 	h := three(t)
 	away := h.others(t)[0]
 	away.stop()
-	joined := time.Now()
 	h.join(t, "d", "")
 	h.join(t, "e", "")
 	testwait.For(t, "the leader sees it", func() bool { return !h.lead(t).IsUp(away.id) })
-	for time.Since(joined) < stable+3*time.Second {
-		if v := h.lead(t).voters(t); len(v) != 3 {
-			t.Fatalf("%v vote after %v", v, time.Since(joined))
-		}
-		time.Sleep(50 * time.Millisecond)
+	h.lead(t).afterPolls(t, membership.StablePolls+2)
+	if v := h.lead(t).voters(t); len(v) != 3 {
+		t.Fatalf("%v vote", v)
 	}
 	away.open(t, cluster.Restart)
 	away.run()
@@ -153,7 +143,7 @@ func TestAwayWhileAnotherCameToLead(t *testing.T) {
 		return d.raft.IsLeader()
 	})
 	replaced.stop()
-	time.Sleep(11 * time.Second) // until then, the old leader may still reach it with the new member list
+	leader.afterPolls(t, 10) // until then, the old leader may still reach it with the new member list
 	away.open(t, cluster.Restart)
 	away.run()
 	testwait.For(t, "it follows the new one", func() bool {

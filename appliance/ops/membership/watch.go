@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -43,6 +44,7 @@ const (
 type peerTracker struct {
 	mu    sync.Mutex
 	peers map[string]*peerState
+	polls atomic.Int64 // completed rounds of Run
 }
 
 type peerState struct {
@@ -106,6 +108,7 @@ func (s *Service) Run(ctx context.Context) {
 			}
 		}
 		s.Directory.retrySave()
+		s.watch.polls.Add(1)
 		select {
 		case <-ctx.Done():
 			return
