@@ -145,7 +145,7 @@ func (e *Engine) Close() error {
 // per character.
 const workingSide = 2000
 
-// Decode decodes a picture with the engine's limits. It supports only formats that need no sandboxed decoder.
+// Decode decodes a picture with the engine's limits. It supports only the formats whose decoders are part of the program.
 func Decode(ctx context.Context, data []byte) (*picture.Picture, error) {
 	return picture.Decode(ctx, data, defaultLimits())
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gatehouse/engine/picture"
+	"gatehouse/engine/picture/sandbox"
 )
 
 // Frame is one camera picture of a step: upright and not mirrored.
@@ -39,8 +40,10 @@ func decodeFrames(ctx context.Context, frames []Frame) ([]*picture.Picture, erro
 		return nil, err
 	}
 	pictures := make([]*picture.Picture, len(frames))
+	limits := picture.Limits{Bytes: MaxFrameBytes, Pixels: MaxSide * MaxSide, LongSide: workingSide, JPEG: &sandbox.JPEG{}}
+	defer limits.JPEG.Close()
 	for i, f := range frames {
-		p, err := picture.Decode(ctx, f.JPEG, picture.Limits{Bytes: MaxFrameBytes, Pixels: MaxSide * MaxSide, LongSide: workingSide})
+		p, err := picture.Decode(ctx, f.JPEG, limits)
 		if picture.IsRefusal(err) {
 			return nil, fmt.Errorf("%w: frame %d: %w", ErrFrames, i+1, err)
 		} else if err != nil {

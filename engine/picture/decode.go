@@ -28,8 +28,10 @@ type Limits struct {
 	// LongSide allows downscaling by 2, 4 or 8 as long as the longer side keeps at least this many pixels.
 	// Zero disables it.
 	LongSide int
-	// Decoders provides the libraries for package sandbox. Without them, its formats are rejected.
+	// Decoders provides the libraries for package sandbox. Without them, its formats but JPEG are rejected.
 	Decoders sandbox.Libraries
+	// JPEG lets the pictures of one request share a process. If it is nil, each call of Decode has its own.
+	JPEG *sandbox.JPEG
 	// Spare is the number of extra cores that may decode tiles.
 	Spare int
 }
@@ -59,6 +61,10 @@ func Decode(ctx context.Context, data []byte, lim Limits) (*Picture, error) {
 	}
 	if f == format.PDF {
 		return decodeSinglePage(ctx, data, lim)
+	}
+	if lim.JPEG == nil {
+		lim.JPEG = &sandbox.JPEG{}
+		defer lim.JPEG.Close()
 	}
 	c := codecs(lim)[f]
 	head, err := c.head(data)
@@ -104,10 +110,10 @@ type codec struct {
 // codecs returns the codec for each format.
 func codecs(lim Limits) map[format.Format]codec {
 	return map[format.Format]codec{
-		format.JPEG: {jpegHeader, decodeJPEG},
+		format.JPEG: {jpegHeader, lim.decodeJPEG},
 		format.PNG:  {pngHeader, goDecoder(png.Decode)},
 		format.WebP: {webpHeader, goDecoder(webp.Decode)},
-		format.TIFF: {tiffHeader, decodeTIFF},
+		format.TIFF: {tiffHeader, lim.decodeTIFF},
 		format.BMP:  {bmpHeader, decodeBMP},
 		format.HEIC: {heifHeader, heifDecoder(lim)},
 		format.AVIF: {heifHeader, heifDecoder(lim)},

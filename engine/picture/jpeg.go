@@ -1,57 +1,86 @@
 package picture
 
-/*
-#cgo CFLAGS: -O3
-#cgo LDFLAGS: -l:libjpeg.a
-#include <stdlib.h>
-#include "jpeg.h"
-*/
-import "C"
-
 import (
 	"context"
-	"errors"
+	"encoding/binary"
 	"fmt"
-	"sync/atomic"
-	"unsafe"
+
+	"gatehouse/engine/picture/sandbox"
 )
 
+// Markers of ITU-T T.81, table B.1.
+const (
+	jpegFirstFrame = 0xc0 // the markers up to jpegLastFrame start a frame, except three
+	jpegLastFrame  = 0xcf
+	jpegFirstBare  = 0xd0 // the markers up to jpegStart have no length
+	jpegStart      = 0xd8
+	jpegEnd        = 0xd9
+	jpegScan       = 0xda
+)
+
+// jpegHeader reads the segments up to the first scan. It is written in Go, so that no C code outside the sandbox sees
+// the file.
 func jpegHeader(data []byte) (imageHeader, error) {
-	var cw, ch C.int
-	var held C.int64_t
-	var message [200]C.char
-	code := C.gh_jpeg_size((*C.uint8_t)(&data[0]), C.size_t(len(data)), &cw, &ch, &held, &message[0])
-	return imageHeader{width: int(cw), height: int(ch), memory: int(held), orientation: jpegOrientation(data)}, jpegError(code, message[:])
+	var frame []byte
+	progressive := false
+	for rest := data; ; {
+		// Some cameras write stuffing between segments.
+		for len(rest) > 1 && (rest[0] != 0xff || rest[1] == 0xff || rest[1] == 0) {
+			rest = rest[1:]
+		}
+		if len(rest) < 2 {
+			return imageHeader{}, fmt.Errorf("%w: the file ends before its pixels", ErrTruncated)
+		}
+		marker := rest[1]
+		if rest = rest[2:]; marker == 1 || marker >= jpegFirstBare && marker <= jpegStart {
+			continue
+		}
+		if marker == jpegEnd {
+			return imageHeader{}, fmt.Errorf("%w: the file has no picture", ErrCorrupt)
+		}
+		if len(rest) < 2 || int(binary.BigEndian.Uint16(rest)) > len(rest) {
+			return imageHeader{}, fmt.Errorf("%w: the file ends before its pixels", ErrTruncated)
+		}
+		length := max(2, int(binary.BigEndian.Uint16(rest)))
+		segment := rest[2:length]
+		switch rest = rest[length:]; {
+		case marker == jpegScan:
+			h, err := jpegFrame(frame, segment, progressive)
+			h.orientation = jpegOrientation(data)
+			return h, err
+		case marker >= jpegFirstFrame && marker <= jpegLastFrame && marker&3 != 0 || marker == jpegFirstFrame:
+			if frame != nil {
+				return imageHeader{}, fmt.Errorf("%w: the file declares two sizes", ErrCorrupt)
+			}
+			frame, progressive = segment, marker&3 == 2
+		}
+	}
 }
 
-// decodeJPEG reads the picture, reduced by 1, 2, 4 or 8 while decoding.
-func decodeJPEG(ctx context.Context, data []byte, h imageHeader, reduce int) (*Picture, error) {
+// jpegFrame returns the size that a frame header declares (B.2.2). A picture that comes in several scans is held as
+// coefficients of two bytes before its first pixel.
+func jpegFrame(frame, scan []byte, progressive bool) (h imageHeader, err error) {
+	if len(frame) < 9 || len(frame) != 6+3*int(frame[5]) || len(scan) == 0 {
+		return h, fmt.Errorf("%w: the header of the frame is missing or invalid", ErrCorrupt)
+	}
+	h.height, h.width = int(binary.BigEndian.Uint16(frame[1:])), int(binary.BigEndian.Uint16(frame[3:]))
+	if !progressive && scan[0] >= frame[5] {
+		return h, nil
+	}
+	wide, high := 1, 1
+	for c := frame[6:]; len(c) > 0; c = c[3:] {
+		wide, high = max(wide, int(c[1]>>4)), max(high, int(c[1]&15))
+	}
+	for c := frame[6:]; len(c) > 0; c = c[3:] {
+		blocks := func(side, factor, most int) int { return (side*factor + 8*most - 1) / (8 * most) }
+		h.memory += blocks(h.width, int(c[1]>>4), wide) * blocks(h.height, int(c[1]&15), high) * 8 * 8 * 2
+	}
+	return h, nil
+}
+
+// decodeJPEG reads the picture in the sandbox, reduced by 1, 2, 4 or 8 while decoding.
+func (l Limits) decodeJPEG(ctx context.Context, data []byte, h imageHeader, reduce int) (*Picture, error) {
 	p := &Picture{Width: (h.width + reduce - 1) / reduce, Height: (h.height + reduce - 1) / reduce, FullWidth: h.width, FullHeight: h.height}
 	p.Pix = newPixelBuffer(3 * p.Width * p.Height)
-	var stop int32
-	defer context.AfterFunc(ctx, func() { atomic.StoreInt32(&stop, 1) })()
-	var message [200]C.char
-	code := C.gh_jpeg_decode((*C.uint8_t)(&data[0]), C.size_t(len(data)), C.int(reduce),
-		(*C.uint8_t)(&p.Pix[0]), C.int(p.Width), C.int(p.Height), (*C.int32_t)(unsafe.Pointer(&stop)), &message[0])
-	if code == C.GH_STOPPED {
-		return nil, ctx.Err()
-	}
-	return p, jpegError(code, message[:])
-}
-
-func jpegError(code C.int, message []C.char) error {
-	text := C.GoString(&message[0])
-	switch code {
-	case C.GH_OK:
-		return nil
-	case C.GH_TRUNCATED:
-		return fmt.Errorf("%w: %s", ErrTruncated, text)
-	case C.GH_TOO_LARGE:
-		return fmt.Errorf("%w: %s", ErrTooLarge, text)
-	case C.GH_UNSUPPORTED:
-		return fmt.Errorf("%w that can be read: %s", ErrUnsupported, text)
-	case C.GH_MEMORY: // a system failure, not bad input
-		return errors.New("not enough memory to decode a JPEG picture")
-	}
-	return fmt.Errorf("%w: %s", ErrCorrupt, text)
+	return p, sandboxError(l.JPEG.Decode(ctx, sandbox.Job{Width: int32(h.width), Height: int32(h.height), Reduce: int32(reduce)}, data, p.Pix))
 }

@@ -24,6 +24,8 @@ func sandboxError(err error) error {
 	switch {
 	case errors.Is(err, sandbox.ErrDamaged):
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
+	case errors.Is(err, sandbox.ErrTruncated):
+		return fmt.Errorf("%w: %w", ErrTruncated, err)
 	case errors.Is(err, sandbox.ErrUnsupported):
 		return fmt.Errorf("%w that can be read: %w", ErrUnsupported, err)
 	case errors.Is(err, sandbox.ErrTooLarge):

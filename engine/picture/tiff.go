@@ -63,10 +63,11 @@ const (
 
 // tiffPage is one page of a TIFF file.
 type tiffPage struct {
-	data  []byte
-	order binary.ByteOrder
-	big   bool // BigTIFF: offsets and counts of 8 bytes
-	tags  map[int]tiffValue
+	limits Limits // for its JPEG blocks; set only while it is decoded
+	data   []byte
+	order  binary.ByteOrder
+	big    bool // BigTIFF: offsets and counts of 8 bytes
+	tags   map[int]tiffValue
 
 	width, height        int
 	compression, colours int

@@ -47,7 +47,7 @@ func (t *tiffPage) decodeJPEGBlock(ctx context.Context, b []byte, rows int) (io.
 	if h.width != t.blockWidth || h.height < rows || h.height > t.blockHeight {
 		return nil, fmt.Errorf("%w: a JPEG strip or tile has %d×%d pixels, expected %d×%d", ErrCorrupt, h.width, h.height, t.blockWidth, rows)
 	}
-	p, err := decodeJPEG(ctx, stream, h, 1)
+	p, err := t.limits.decodeJPEG(ctx, stream, h, 1)
 	if err != nil {
 		return nil, err
 	}

@@ -30,7 +30,7 @@ func (t *tiffPage) blockData(i int) []byte {
 	return b
 }
 
-func decodeTIFF(ctx context.Context, data []byte, h imageHeader, reduce int) (*Picture, error) {
+func (l Limits) decodeTIFF(ctx context.Context, data []byte, h imageHeader, reduce int) (*Picture, error) {
 	t, err := parseTIFF(data)
 	if err != nil {
 		return nil, err
@@ -39,8 +39,9 @@ func decodeTIFF(ctx context.Context, data []byte, h imageHeader, reduce int) (*P
 		if err != nil {
 			return nil, err
 		}
-		return decodeJPEG(ctx, stream, h, reduce)
+		return l.decodeJPEG(ctx, stream, h, reduce)
 	}
+	t.limits = l
 	s, row := newRowScaler(t.width, t.height, reduce), make([]byte, 3*t.width)
 	wide := t.across * t.blockWidth // including the last tile's overhang
 	samples := make([]byte, wide*t.samples)

@@ -51,13 +51,14 @@ void *gh_symbol(const char *name) {
 // load opens the libraries that the parent left in descriptors from 3 on, the
 // decoder last, and closes these and all others. Those before it need a newer glibc
 // than some hosts have: there they fail, and the loader takes the host's own.
-static void load(void) {
+// A decoder that is linked into the program has none.
+static void load(int linked) {
 	char path[32];
-	for (int fd = 3; fcntl(fd, F_GETFD) >= 0; fd++) {
+	for (int fd = 3; !linked && fcntl(fd, F_GETFD) >= 0; fd++) {
 		snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
 		library = dlopen(path, RTLD_NOW | RTLD_GLOBAL);
 	}
-	if (!library)
+	if (!library && !linked)
 		gh_fail(GH_SYSTEM, "%s", dlerror());
 	DIR *all = opendir("/proc/self/fd");
 	if (!all)
@@ -144,14 +145,17 @@ __attribute__((constructor)) static void child(int argc, char **argv) {
 	static const struct {
 		const char *name;
 		void (*decode)(const struct gh_job *);
-	} all[] = {{"hevc", gh_hevc}, {"av1", gh_av1}, {"jp2", gh_jp2}, {"pdf", gh_pdf}};
-	load();
+	} all[] = {{"hevc", gh_hevc}, {"av1", gh_av1}, {"jp2", gh_jp2}, {"pdf", gh_pdf}, {"jpeg", gh_jpeg}};
+	int jpeg = strcmp(argv[1], "jpeg") == 0;
+	load(jpeg);
 	confine();
 	struct gh_job job;
 	receive(&job, sizeof job);
 	for (size_t i = 0; i < sizeof all / sizeof *all; i++)
 		if (strcmp(argv[1], all[i].name) == 0) {
 			all[i].decode(&job);
+			for (; jpeg; gh_jpeg(&job)) // the pictures of one request, until the parent ends it
+				receive(&job, sizeof job);
 			_exit(0);
 		}
 	gh_fail(GH_SYSTEM, "no decoder is named %s", argv[1]);

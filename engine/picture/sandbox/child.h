@@ -1,9 +1,9 @@
-// The child side: one picture from stdin to stdout, inside the sandbox.
+// The child side: pictures from stdin to stdout, inside the sandbox.
 #include <stddef.h>
 #include <stdint.h>
 
 // These are the exit codes that exitError in sandbox.go reads. Any other exit is a crash.
-enum { GH_DAMAGED = 10, GH_UNSUPPORTED, GH_TOO_LARGE, GH_SYSTEM };
+enum { GH_DAMAGED = 10, GH_UNSUPPORTED, GH_TOO_LARGE, GH_SYSTEM, GH_TRUNCATED };
 
 // struct gh_job is what the parent asks for (Job in sandbox.go).
 struct gh_job {
@@ -46,3 +46,4 @@ void gh_hevc(const struct gh_job *job);
 void gh_av1(const struct gh_job *job);
 void gh_jp2(const struct gh_job *job);
 void gh_pdf(const struct gh_job *job);
+void gh_jpeg(const struct gh_job *job);

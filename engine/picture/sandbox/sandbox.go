@@ -1,5 +1,5 @@
-// Package sandbox decodes pictures with large C and C++ libraries, each picture in its own process. The
-// process re-executes this program, which becomes a decoder before main starts (child.c). The decoder loads
+// Package sandbox decodes pictures with C and C++ libraries, each picture in its own process; only JPEG pictures
+// of one request may share one. The process re-executes this program, which becomes a decoder before main starts (child.c). The decoder loads
 // one library and installs a seccomp filter that leaves it only memory and three pipes: no files, network or
 // processes. Only then does it read the picture. It inherits no descriptors and no environment.
 //
@@ -8,7 +8,7 @@ package sandbox
 
 /*
 #cgo CFLAGS: -O3
-#cgo LDFLAGS: -ldl
+#cgo LDFLAGS: -ldl -l:libjpeg.a
 */
 import "C"
 
@@ -22,6 +22,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -29,6 +30,7 @@ import (
 // Errors caused by bad input. Decode wraps them with the decoder's message.
 var (
 	ErrDamaged     = errors.New("damaged")
+	ErrTruncated   = errors.New("truncated")
 	ErrUnsupported = errors.New("unsupported encoding")
 	ErrTooLarge    = errors.New("too large")
 )
@@ -75,11 +77,7 @@ type Job struct {
 }
 
 func runDecoder(ctx context.Context, open Libraries, codec Codec, job Job, tiles [][][]byte, read func(io.Reader) error) error {
-	// This path works even if the program's file was replaced or deleted.
-	cmd := exec.CommandContext(ctx, "/proc/self/exe")
-	cmd.Args = []string{"gatehouse-decoder", string(codec)}
-	cmd.Env = []string{}
-	cmd.Dir = "/"
+	cmd, said := newDecoder(ctx, codec)
 	for _, name := range codec.libraries() {
 		f, err := openMemfd(open, name)
 		if err != nil {
@@ -89,14 +87,12 @@ func runDecoder(ctx context.Context, open Libraries, codec Codec, job Job, tiles
 		cmd.ExtraFiles = append(cmd.ExtraFiles, f)
 	}
 	cmd.Stdin = encodeInput(job, tiles)
-	said := &bytes.Buffer{}
-	cmd.Stderr = &limitedWriter{said}
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
 	}
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("the decoder cannot be started: %w; mount /proc", err)
+	if err := start(cmd); err != nil {
+		return err
 	}
 	readErr := read(out)
 	if readErr != nil {
@@ -114,6 +110,23 @@ func runDecoder(ctx context.Context, open Libraries, codec Codec, job Job, tiles
 		return &inputError{ErrDamaged, "the decoder's output is incomplete"}
 	case readErr != nil:
 		return &inputError{ErrDamaged, "the decoder's output is invalid: " + readErr.Error()}
+	}
+	return nil
+}
+
+// newDecoder returns the command of a decoder, and the buffer for its last words.
+func newDecoder(ctx context.Context, codec Codec) (*exec.Cmd, *bytes.Buffer) {
+	// This path works even if the program's file was replaced or deleted.
+	cmd, said := exec.CommandContext(ctx, "/proc/self/exe"), &bytes.Buffer{}
+	cmd.Args, cmd.Env, cmd.Dir, cmd.Stderr = []string{"gatehouse-decoder", string(codec)}, []string{}, "/", &limitedWriter{said}
+	// A signal for the node's process group, such as Ctrl-C, must not make a good picture look damaged.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	return cmd, said
+}
+
+func start(cmd *exec.Cmd) error {
+	if err := cmd.Start(); err != nil {
+		return fmt.Errorf("the decoder cannot be started: %w; mount /proc", err)
 	}
 	return nil
 }
@@ -175,6 +188,11 @@ func exitError(err error, said string) error {
 		return &inputError{ErrTooLarge, said}
 	case 13:
 		return fmt.Errorf("cannot run the decoder: %s", said)
+	case 14:
+		return &inputError{ErrTruncated, said}
+	}
+	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signal() == syscall.SIGTERM { // systemd sends it to all processes of a service
+		return errors.New("the decoder was stopped")
 	}
 	return &inputError{ErrDamaged, "the decoder crashed: " + exit.String()}
 }
