@@ -13,6 +13,7 @@ export GOFLAGS     := $(sort $(shell go env GOFLAGS) -trimpath)
 
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 GOVULNCHECK := golang.org/x/vuln/cmd/govulncheck@v1.9.0
+APIDIFF     := golang.org/x/exp/cmd/apidiff@v0.0.0-20260112195511-716be5621a96
 FUZZTIME    := 1m
 FUZZED      := ./...
 # The random seed for 'make chaos'. It differs on every run.
@@ -142,7 +143,7 @@ test: assets manual
 
 # Runs what 'make test' leaves out: the lints, the marked tests, the tools' tests and the race detector.
 test-full: lint gatehouse
-	@sh cmd/deps.sh test
+	@sh cmd/deps.sh test full
 	@marked=$$(go run ./cmd/tests full $(PRODUCT)); { failed=0; \
 		$(GOTEST) -json $$marked || failed=1; \
 		$(GOTEST) -json $(TOOLS) || failed=1; \
@@ -195,6 +196,7 @@ lint: assets
 	GOOS=js GOARCH=wasm CGO_ENABLED=0 go vet ./cmd/verifier
 	go run $(STATICCHECK) ./...
 	@sh cmd/lint/scripts.sh
+	@APIDIFF=$(APIDIFF) sh cmd/lint/apidiff.sh
 	@before=$$(sha256sum $(GENERATED)); $(MAKE) --no-print-directory -s generate; \
 	[ "$$before" = "$$(sha256sum $(GENERATED))" ] || { echo 'generated files were stale: look at them and commit them'; exit 1; }
 	@if go run $(GOVULNCHECK) ./... >build/govulncheck.txt 2>&1; then echo 'govulncheck: nothing known'; \

@@ -12,6 +12,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -183,6 +184,7 @@ type Node struct {
 	segments    *auditlog.Transfer
 	auditLog    *auditlog.Service
 	forwarder   *forwarding.Forwarder
+	marked      atomic.Bool // markMember has done its work
 	archive     *archiver.Archiver
 	fences      *archiver.FenceWatch
 	tier        *tier.Service
@@ -259,6 +261,11 @@ func (n *Node) Open(ctx context.Context) (err error) {
 	}()
 	if err := datadir.Harden(); err != nil { // must run before any key is in memory
 		return err
+	}
+	if _, err := os.Lstat(filepath.Join(n.Data, "node.json")); errors.Is(err, os.ErrNotExist) && !datadir.IsStandby(n.Data) {
+		if err := datadir.CheckNeverMember(n.Data, n.SealFile); err != nil { // first, because the key file's refusal has other advice
+			return err
+		}
 	}
 	if _, refusals := n.validate(); len(refusals) > 0 {
 		return refusals[0]

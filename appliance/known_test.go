@@ -9,7 +9,6 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/engine/picture"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -67,9 +66,7 @@ func TestWhoWasRejectedIsNotOnFile(t *testing.T) {
 	t.Parallel()
 	n, _ := inside(t)
 	p := appliancetest.Evidence(t)
-	stranger := appliancetest.Portrait(t, "samples/biden.jpg")
-	stranger = stranger.Extract(540, 700, picture.Crop(300, 40, 540, 700, 540, 700), picture.Replicate) // his face
-	wrong, another := appliancetest.Passport(t, stranger, 8), appliancetest.Passport(t, stranger, 9)
+	wrong, another := appliancetest.PassportOf(t, "biden", 8), appliancetest.PassportOf(t, "biden", 9)
 	home := n.Tenant(t)
 	if state, rules := verifiedAs(t, home, "customer 1", wrong, p.Selfie); state != "rejected" || !slices.Contains(rules, "face.possible_match.failed") {
 		t.Errorf("somebody else's passport: %s %v", state, rules)

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"context"
+	"time"
 
 	"gatehouse/appliance/base/task"
 	"gatehouse/appliance/ops/anomaly"
@@ -74,6 +75,7 @@ func (n *Node) serviceTasks() []task.Task {
 		task.Loop("key rotation", n.keyRotator.Run),                                               // acts on the leader
 		task.Critical("audit forwarding", n.forwarder.Run),                                        // acts on the leader
 		task.Loop("applied entries", n.runFollowUps),
+		task.Periodic("member marker", task.Schedule{On: task.EveryNode, First: time.Nanosecond, Every: time.Second}, n.markMember),
 	}
 	if n.port == nil {
 		return tasks

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Finds what the build needs that is not there, with 'test' or 'field' also what these need,
+# Finds what the build needs that is not there, with 'test', 'test full' or 'field' also what these need,
 # installs it from Debian where this user may, and otherwise prints the line to run.
 set -eu
 missing=""
@@ -19,6 +19,7 @@ command -v ip >/dev/null || [ -x /usr/sbin/ip ] || need iproute2 # the tests' ow
 [ "${1:-}" != test ] || command -v softhsm2-util >/dev/null || need softhsm2 # a PKCS#11 token
 [ "${1:-}" != test ] || command -v curl >/dev/null || need curl # the manual's commands
 [ "${1:-}" != test ] || command -v jq >/dev/null || need jq
+[ "${2:-}" != full ] || [ -n "$(ls /usr/lib/*/rsyslog/lmnsd_gtls.so 2>/dev/null)" ] || need rsyslog-gnutls # a real syslog receiver
 if [ "${1:-}" = field ]; then
 	command -v debootstrap >/dev/null || [ -x /usr/sbin/debootstrap ] || need debootstrap
 	command -v systemd-nspawn >/dev/null || need systemd-container

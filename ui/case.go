@@ -41,6 +41,7 @@ type Case struct {
 	Typing                bool     // the form was refused, and stays open
 	Follows               string   // the customer's case that decides this one
 	AlsoDecides           []string // the customer's other sessions that this case decides
+	SameFaceAs            string   // the session of a true match who has this face
 	Others                []SimilarPerson
 	Gone                  []string // notices of face matches that are no longer on file
 	Fields                FieldTable
@@ -127,7 +128,10 @@ type Choice struct {
 func (*Case) template() string { return "case" }
 
 // EarlierMatch is a true match that the hits of a case do not show.
-type EarlierMatch struct{ Text, Customer, Who string }
+type EarlierMatch struct {
+	Text, Customer, Who string
+	Exact               bool // it is an exact hit that was judged false, not a true match
+}
 
 // HitGroup holds screening hits that mean one party, and can be judged at once.
 type HitGroup struct {

@@ -145,10 +145,27 @@ type Erasure struct {
 	Blocked                    int // blocklist entries made from the sessions, which stay
 	Linked                     []string
 	OpenCases                  []OpenCase
+	TrueMatches                []string
 	Held, Active               bool   // under a legal hold; the bank's customer at present
 	Kept                       string // retention periods, if any
 	Reasons                    []Option
-	Seen                       string // the open cases that the page warns of
+	Seen                       string // the open cases and true matches that the page warns of
 }
 
 func (*Erasure) template() string { return "erasure" }
+
+// FaceChanges is the report of customers whose approved verifications show different people.
+type FaceChanges struct {
+	Changes               []FaceChange
+	Threshold             string
+	Compared, NotCompared int
+}
+
+func (*FaceChanges) template() string { return "face-changes" }
+
+// FaceChange is a row of FaceChanges.
+type FaceChange struct {
+	Subject, Earlier, Later, Similarity string
+	At                                  time.Time
+	Reviewed                            bool
+}

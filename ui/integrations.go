@@ -25,6 +25,7 @@ type Clients struct {
 	Next                      string // link to the next page, if any
 	Roles                     []Option
 	Name, Branch, Certificate string // as typed
+	OwnBranch                 bool
 }
 
 func (*Clients) template() string { return "clients" }
@@ -32,6 +33,8 @@ func (*Clients) template() string { return "clients" }
 // Client describes an API client.
 type Client struct {
 	ID, Name, Branch, CreatedBy string
+	OwnBranch                   bool
+	MinVersion                  int
 	Roles                       []string
 	Certificate                 bool   // it has a certificate instead of a key
 	TokenSubject                string // set if it uses access tokens instead of a key
@@ -46,6 +49,7 @@ type ClientDetail struct {
 	Client
 	Manageable  bool // the user may rotate its key and revoke it
 	TypedBranch string
+	Versions    []Option // of the API, for its minimum
 	Overlaps    []Option
 }
 
@@ -55,6 +59,7 @@ func (*ClientDetail) template() string { return "client" }
 type WebhookForm struct {
 	URL       string
 	Events    []Option
+	Kinds     []Option
 	Duplicate bool // another webhook has the address, so the user must confirm it
 }
 
@@ -113,6 +118,7 @@ type Trial struct {
 // SingleSignOn is the form of a tenant's identity provider.
 type SingleSignOn struct {
 	Integration
+	Logout                                         string // the address for back-channel logout
 	Redirect                                       string // the address to register at the provider
 	Name, Issuer, Client, Authority, Scopes, Claim string
 	TypedSecret                                    string

@@ -12,6 +12,8 @@ type Session struct {
 	Decision          *Decision      // the rules' decision; nil if there is none yet
 	Steps             []HistoryEntry // review history
 	Case              string         // case ID; empty if no review was needed
+	Doubt             string         // the case that reopening an approval by the rules would open
+	Key               string         // of that form
 	Purposes          []Option
 	Purpose           string // access purpose; if empty, pictures and document are hidden
 	Pictures          []Picture
@@ -109,7 +111,7 @@ type Field struct {
 // Applicant is the identity that a document was compared with. Each field may be empty.
 type Applicant struct {
 	ExpectedName, ExpectedBirth string
-	EarlierSession              string // session in which the customer had another identity
+	EarlierSession              string // session in which the customer had another identity or face
 
 	Monitored *MonitoredCustomer // nil unless the customer is from a file
 }

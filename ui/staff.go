@@ -69,6 +69,8 @@ type Staff struct {
 	Next        string // link to the next page, if any
 	Roles       []Option
 	Login, Name string // the invitee's login and name, as typed
+	Branch      string
+	OwnBranch   bool
 	Link        string // new invitation link; shown once
 	For         string // the link's recipient
 }
@@ -76,6 +78,8 @@ type Staff struct {
 // Person is a user's row on the staff page.
 type Person struct {
 	ID, Login, Name, State string
+	Branch                 string
+	OwnBranch              bool
 	Roles                  []Option
 	Logins                 int
 	Disabled               bool

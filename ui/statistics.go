@@ -49,6 +49,7 @@ type Reports struct {
 	NoTariff bool
 	Tariff   *Link
 
+	MayFaces    bool // the user may open the report of changed faces
 	MayEvidence bool // the user may download the evidence for an ISO 27001 audit
 }
 

@@ -9,6 +9,7 @@ import (
 
 // Defines values for ApiVersion.
 const (
+	ApiVersionN1 ApiVersion = "1"
 	ApiVersionN2 ApiVersion = "2"
 	ApiVersionN3 ApiVersion = "3"
 )
@@ -16,6 +17,8 @@ const (
 // Valid indicates whether the value is a known member of the ApiVersion enum.
 func (e ApiVersion) Valid() bool {
 	switch e {
+	case ApiVersionN1:
+		return true
 	case ApiVersionN2:
 		return true
 	case ApiVersionN3:
@@ -1321,6 +1324,31 @@ type AuditRange struct {
 	To *int64 `json:"to,omitempty"`
 }
 
+// AuditResendRequest It needs `since`, or `log` and `from`.
+type AuditResendRequest struct {
+	// From The first `seq`
+	From *int64 `json:"from,omitempty"`
+
+	// Log A tenant's id, or `system`. Default: all logs
+	Log   *string    `json:"log,omitempty"`
+	Since *time.Time `json:"since,omitempty"`
+
+	// Sink As `status` names it. Default: all syslog sinks
+	Sink *string `json:"sink,omitempty"`
+
+	// To The last `seq`
+	To *int64 `json:"to,omitempty"`
+
+	// Until Exclusive
+	Until *time.Time `json:"until,omitempty"`
+}
+
+// AuditResent defines model for AuditResent.
+type AuditResent struct {
+	// Events Sent to each sink
+	Events int64 `json:"events"`
+}
+
 // AuditSigningKey defines model for AuditSigningKey.
 type AuditSigningKey struct {
 	CreatedAt time.Time `json:"created_at"`
@@ -1379,7 +1407,8 @@ type Backup struct {
 	PicturesLagSeconds *float64 `json:"pictures_lag_seconds,omitempty"`
 
 	// PicturesMissing Pictures that restored records would lack. Absent until the node has compared all pictures
-	PicturesMissing *int `json:"pictures_missing,omitempty"`
+	PicturesMissing *int            `json:"pictures_missing,omitempty"`
+	Proposal        *BackupProposal `json:"proposal,omitempty"`
 
 	// Running A backup that was requested at this node is still being written
 	Running *bool   `json:"running,omitempty"`
@@ -1422,6 +1451,20 @@ type BackupArchive struct {
 // BackupArchives defines model for BackupArchives.
 type BackupArchives struct {
 	Archives []BackupArchive `json:"archives"`
+}
+
+// BackupProposal defines model for BackupProposal.
+type BackupProposal struct {
+	// ApprovedBy Set while the change waits for its proposer
+	ApprovedBy *string   `json:"approved_by,omitempty"`
+	ExpiresAt  time.Time `json:"expires_at"`
+	Id         string    `json:"id"`
+	KeysTarget *string   `json:"keys_target,omitempty"`
+	ProposedBy string    `json:"proposed_by"`
+
+	// Target Absent if only the recovery secret changes
+	Target *string `json:"target,omitempty"`
+	Text   string  `json:"text"`
 }
 
 // BackupRequest defines model for BackupRequest.
@@ -1515,6 +1558,9 @@ type BlocklistRemoval struct {
 type BranchRequest struct {
 	// Branch The empty label removes the branch
 	Branch string `json:"branch"`
+
+	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`. Default: as it is
+	OwnBranch *bool `json:"own_branch,omitempty"`
 }
 
 // Capacity defines model for Capacity.
@@ -1643,9 +1689,12 @@ type Case struct {
 	Reasons []string `json:"reasons"`
 
 	// Review What people decided. Absent until they have
-	Review    *Review    `json:"review,omitempty"`
-	Screening *Screening `json:"screening,omitempty"`
-	Session   string     `json:"session"`
+	Review *Review `json:"review,omitempty"`
+
+	// SameFaceAs With the reason `screening.same_face`: the session of the true match who has this face
+	SameFaceAs *string    `json:"same_face_as,omitempty"`
+	Screening  *Screening `json:"screening,omitempty"`
+	Session    string     `json:"session"`
 
 	// State `waiting`: for new pictures, or for the case that it `follows`
 	State CaseState `json:"state"`
@@ -1859,12 +1908,18 @@ type Client struct {
 	CreatedAt  time.Time        `json:"created_at"`
 	Credential ClientCredential `json:"credential"`
 	Id         string           `json:"id"`
-	Name       string           `json:"name"`
+
+	// MinimumApiVersion Requests for an older version are refused
+	MinimumApiVersion *int   `json:"minimum_api_version,omitempty"`
+	Name              string `json:"name"`
 
 	// OverlapEndsAt When the old keys stop working, or stopped
 	OverlapEndsAt *time.Time `json:"overlap_ends_at,omitempty"`
-	RevokedAt     *time.Time `json:"revoked_at,omitempty"`
-	Roles         []Role     `json:"roles"`
+
+	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	OwnBranch *bool      `json:"own_branch,omitempty"`
+	RevokedAt *time.Time `json:"revoked_at,omitempty"`
+	Roles     []Role     `json:"roles"`
 
 	// RotatedAt When the API key was last replaced
 	RotatedAt *time.Time `json:"rotated_at,omitempty"`
@@ -1876,6 +1931,17 @@ type Client struct {
 // ClientCredential defines model for ClientCredential.
 type ClientCredential string
 
+// ClientLimits defines model for ClientLimits.
+type ClientLimits struct {
+	Branch *string `json:"branch,omitempty"`
+
+	// MinimumApiVersion Requests for an older version are refused
+	MinimumApiVersion *int `json:"minimum_api_version,omitempty"`
+
+	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	OwnBranch *bool `json:"own_branch,omitempty"`
+}
+
 // ClientRequest defines model for ClientRequest.
 type ClientRequest struct {
 	// Branch Label under which the client's sessions are counted
@@ -1883,8 +1949,14 @@ type ClientRequest struct {
 
 	// Certificate PEM of the client's certificate; instead of an API key
 	Certificate *string `json:"certificate,omitempty"`
-	Name        string  `json:"name"`
-	Roles       []Role  `json:"roles"`
+
+	// MinimumApiVersion Requests for an older version are refused
+	MinimumApiVersion *int   `json:"minimum_api_version,omitempty"`
+	Name              string `json:"name"`
+
+	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	OwnBranch *bool  `json:"own_branch,omitempty"`
+	Roles     []Role `json:"roles"`
 }
 
 // Clients defines model for Clients.
@@ -2116,7 +2188,7 @@ type EarlierMatch struct {
 	// Text The same in words
 	Text string `json:"text"`
 
-	// Why `entry_removed` (or expired), `entry_changed`, or `other_customer`: another customer is a true match of an entry that this one has an alert for
+	// Why `entry_removed` (or expired), `entry_changed`, or `other_customer`: another customer is a true match of an entry that this one has an alert for. `exact_hit` is no true match, but a false positive that the settings want confirmed
 	Why string `json:"why"`
 }
 
@@ -2278,6 +2350,35 @@ type FaceCandidate struct {
 	// Similarity Cosine, -1 to 1
 	Similarity float64 `json:"similarity"`
 	Subject    string  `json:"subject"`
+}
+
+// FaceChange defines model for FaceChange.
+type FaceChange struct {
+	ApprovedAt     time.Time `json:"approved_at"`
+	EarlierSession string    `json:"earlier_session"`
+
+	// Reviewed A person has approved it
+	Reviewed bool `json:"reviewed"`
+
+	// Session The verification that brought the other face
+	Session    string  `json:"session"`
+	Similarity float64 `json:"similarity"`
+	Subject    string  `json:"subject"`
+}
+
+// FaceChanges defines model for FaceChanges.
+type FaceChanges struct {
+	// Compared Customers with several approved verifications
+	Compared int `json:"compared"`
+
+	// Customers The least similar first
+	Customers []FaceChange `json:"customers"`
+
+	// NotCompared Those of them of whom fewer than two faces are kept
+	NotCompared int `json:"not_compared"`
+
+	// Threshold The similarity below which a customer is listed
+	Threshold float64 `json:"threshold"`
 }
 
 // FaceData What was measured on the face
@@ -3569,7 +3670,7 @@ type Result struct {
 	// Document What was read from the document, as `gatehouse document read --json` prints it. If the document's edge was found, `outline` has its four corners as [x, y], clockwise from the upper left as it is read, in pixels of the upright picture that has the MRZ or most of the data; they may lie outside that picture. A name in `fields` has `accents_unconfirmed` if an accent of its printed reading may be wrong or missing
 	Document DocumentData `json:"document"`
 
-	// EarlierSession The session in which this customer was last approved with another name or date of birth; only for the roles reviewer and compliance
+	// EarlierSession The session in which this customer was last approved with another name, date of birth or face; only for the roles reviewer and compliance
 	EarlierSession *string `json:"earlier_session,omitempty"`
 
 	// Expected Whom you expect the document to name; a mismatch goes to review. Stored encrypted, and erased with the person
@@ -3876,12 +3977,12 @@ type ScreeningRequest struct {
 	// BirthDate As far as it is known: `1974-08-12`, `1974-08` or `1974`
 	BirthDate *string `json:"birth_date,omitempty"`
 
-	// Documents Numbers of documents
+	// Documents Numbers of documents or wallet addresses
 	Documents *[]string   `json:"documents,omitempty"`
 	Kind      *ListedKind `json:"kind,omitempty"`
 	Name      string      `json:"name,omitempty"`
 
-	// Nationalities Two letters of ISO 3166-1 each
+	// Nationalities Two capital letters of ISO 3166-1 each; another value agrees with no entry
 	Nationalities *[]string `json:"nationalities,omitempty"`
 
 	// Threshold The score from which a hit is an alert in this search, in place of the tenant's thresholds (by default 0.91, and 0.94 for PEPs)
@@ -5030,6 +5131,7 @@ type Usage struct {
 
 // User defines model for User.
 type User struct {
+	Branch    *string   `json:"branch,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 
 	// CreatedBy Client or user; the user itself if the identity provider let it in
@@ -5045,8 +5147,11 @@ type User struct {
 	Login *string `json:"login,omitempty"`
 
 	// Name The person's name
-	Name  *string `json:"name,omitempty"`
-	Roles []Role  `json:"roles"`
+	Name *string `json:"name,omitempty"`
+
+	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	OwnBranch *bool  `json:"own_branch,omitempty"`
+	Roles     []Role `json:"roles"`
 
 	// SignedIn Number of browsers
 	SignedIn int `json:"signed_in"`
@@ -5057,12 +5162,18 @@ type User struct {
 
 // UserRequest defines model for UserRequest.
 type UserRequest struct {
+	// Branch Label under which the user's sessions are counted
+	Branch *string `json:"branch,omitempty"`
+
 	// Login Name to sign in with, without spaces. Default: the person chooses it
 	Login *string `json:"login,omitempty"`
 
 	// Name The person's name, for colleagues
-	Name  *string `json:"name,omitempty"`
-	Roles []Role  `json:"roles"`
+	Name *string `json:"name,omitempty"`
+
+	// OwnBranch It reaches only the sessions of its branch, and can have no role but `operator`
+	OwnBranch *bool  `json:"own_branch,omitempty"`
+	Roles     []Role `json:"roles"`
 }
 
 // UserRoles defines model for UserRoles.
@@ -5104,9 +5215,12 @@ type Webhook struct {
 	// Dropped Events that were deleted because more than 10000 were waiting or undelivered
 	Dropped int `json:"dropped"`
 
-	// Events Absent: all
+	// Events Absent: the default
 	Events *[]WebhookEvent `json:"events,omitempty"`
 	Id     string          `json:"id"`
+
+	// Kinds Absent: all
+	Kinds *[]SessionKind `json:"kinds,omitempty"`
 
 	// Off True if it receives nothing because the tenant's settings name other webhooks. Changing it switches it on
 	Off *bool `json:"off,omitempty"`
@@ -5168,8 +5282,11 @@ type WebhookEvent string
 
 // WebhookRequest defines model for WebhookRequest.
 type WebhookRequest struct {
-	// Events Default: all, including those of later releases
+	// Events Default: these six. A type of a later release is sent only if it is named
 	Events *[]WebhookEvent `json:"events,omitempty"`
+
+	// Kinds The kinds of session to hear of. Default: all
+	Kinds *[]SessionKind `json:"kinds,omitempty"`
 
 	// Url https://, or http:// to the node itself
 	Url string `json:"url"`
@@ -5196,6 +5313,9 @@ type Webhooks struct {
 // CaseID defines model for CaseID.
 type CaseID = string
 
+// ClientID defines model for ClientID.
+type ClientID = string
+
 // Cursor defines model for Cursor.
 type Cursor = string
 
@@ -5213,6 +5333,9 @@ type Limit = int
 
 // LogQuery defines model for LogQuery.
 type LogQuery = Log
+
+// ProposalID defines model for ProposalID.
+type ProposalID = string
 
 // PurposeHeader defines model for PurposeHeader.
 type PurposeHeader = Purpose
@@ -5654,7 +5777,7 @@ type WithdrawRetentionParams struct {
 
 // GetRulesParams defines parameters for GetRules.
 type GetRulesParams struct {
-	// Version An earlier version; 0 is the built-in one. Default: the one that counts
+	// Version An earlier version; 0 or less is the built-in one. Default: the one that counts
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 }
 
@@ -5793,7 +5916,7 @@ type SubmitSessionParams struct {
 
 // GetSettingsParams defines parameters for GetSettings.
 type GetSettingsParams struct {
-	// Version An earlier version; 0 is the built-in one. Default: the one that counts
+	// Version An earlier version; 0 or less is the built-in one. Default: the one that counts
 	Version *int64 `form:"version,omitempty" json:"version,omitempty"`
 }
 
@@ -5960,6 +6083,9 @@ type CosignAuditJSONRequestBody = CosignRequest
 // ExportAuditJSONRequestBody defines body for ExportAudit for application/json ContentType.
 type ExportAuditJSONRequestBody = AuditRange
 
+// ResendAuditJSONRequestBody defines body for ResendAudit for application/json ContentType.
+type ResendAuditJSONRequestBody = AuditResendRequest
+
 // SearchAuditJSONRequestBody defines body for SearchAudit for application/json ContentType.
 type SearchAuditJSONRequestBody = AuditQuery
 
@@ -6004,6 +6130,9 @@ type SetBranchJSONRequestBody = BranchRequest
 
 // RotateClientKeyJSONRequestBody defines body for RotateClientKey for application/json ContentType.
 type RotateClientKeyJSONRequestBody = RotationRequest
+
+// SetClientLimitsJSONRequestBody defines body for SetClientLimits for application/json ContentType.
+type SetClientLimitsJSONRequestBody = ClientLimits
 
 // InviteNodeJSONRequestBody defines body for InviteNode for application/json ContentType.
 type InviteNodeJSONRequestBody = InvitationRequest
@@ -6178,6 +6307,9 @@ type InviteUserJSONRequestBody = UserRequest
 
 // ChangeUserJSONRequestBody defines body for ChangeUser for application/json ContentType.
 type ChangeUserJSONRequestBody = UserRoles
+
+// SetUserBranchJSONRequestBody defines body for SetUserBranch for application/json ContentType.
+type SetUserBranchJSONRequestBody = BranchRequest
 
 // VerifyMultipartRequestBody defines body for Verify for multipart/form-data ContentType.
 type VerifyMultipartRequestBody = VerificationForm

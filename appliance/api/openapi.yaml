@@ -22,8 +22,9 @@ info:
 
     **Versions.** This is version 3: send `Gatehouse-Version: 3` with every request. Version 2
     differs only in showing a cancelled session as `expired`. A
-    client that sends no version gets the answers of version 1, without the members
-    added since, and its sessions ask for no retakes. Paths begin with `/v1` in every version.
+    client that sends `1` or no version gets the answers of version 1, without the members
+    added since, and its sessions ask for no retakes. A tenant or a client can have a minimum version.
+    No enum of a response grows within a version. Paths begin with `/v1` in every version.
 
     **Retakes.** A picture that cannot be judged decides nothing. The selfie is checked
     when it arrives, and everything after the session was submitted. If a picture must be
@@ -809,6 +810,7 @@ paths:
         default: {$ref: "#/components/responses/Failure"}
     put:
       operationId: enableBackup
+      x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-audit: backup.create
       tags: [administration]
@@ -887,10 +889,48 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/backup/proposals/{proposal}:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/ProposalID"}]
+    put:
+      operationId: approveBackupChange
+      x-roles: [platform_admin]
+      x-audit: config.approve
+      x-client: ApproveBackupChange
+      tags: [administration]
+      summary: Approve a new target or recovery secret
+      description: |
+        If a tenant has `changes.second_person`, enabling a backup at a new target or changing the secret is first
+        refused (409), and recorded as a proposal. After this approval, the proposer repeats the request.
+      responses:
+        "200": {description: Approved, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+    delete:
+      operationId: rejectBackupChange
+      x-roles: [platform_admin]
+      x-audit: config.reject
+      x-client: RejectBackupChange
+      tags: [administration]
+      summary: Drop a proposed target or recovery secret
+      responses:
+        "200": {description: Dropped, content: {application/json: {schema: {$ref: "#/components/schemas/Backup"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/backup/secret:
     parameters: [{$ref: "#/components/parameters/Version"}]
     put:
       operationId: changeBackupSecret
+      x-four-eyes: for a new target or secret, if a tenant has `changes.second_person`
       x-roles: [platform_admin]
       x-audit: key.rotate
       tags: [administration]
@@ -1646,6 +1686,34 @@ paths:
         "409": {$ref: "#/components/responses/Conflict"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/clients/{client}/limits:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/ClientID"}]
+    put:
+      operationId: setClientLimits
+      x-roles: [tenant_admin]
+      x-audit: client.branch
+      x-client: SetClientLimits
+      tags: [administration]
+      summary: Limit a client to its branch, or to newer API versions
+      description: What the request leaves out stays as it is.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ClientLimits"}
+            example: {branch: Harbour, own_branch: true, minimum_api_version: 2}
+      responses:
+        "200": {description: The client, content: {application/json: {schema: {$ref: "#/components/schemas/Client"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/clients/{client}/branch:
     parameters: [{$ref: "#/components/parameters/Version"}]
     put:
@@ -1747,6 +1815,33 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/BadMediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/users/{user}/branch:
+    parameters: [{$ref: "#/components/parameters/Version"}, {$ref: "#/components/parameters/UserID"}]
+    put:
+      operationId: setUserBranch
+      x-roles: [tenant_admin]
+      x-audit: user.change
+      x-client: SetUserBranch
+      tags: [administration]
+      summary: Set a user's branch
+      description: The user is signed out everywhere. Existing sessions keep their branch.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/BranchRequest"}
+            example: {branch: Harbour, own_branch: true}
+      responses:
+        "200": {description: Changed, content: {application/json: {schema: {$ref: "#/components/schemas/User"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
   /v1/users/{user}:
@@ -2222,7 +2317,7 @@ paths:
       tags: [policy]
       summary: Show the tenant's decision rules
       parameters:
-        - {name: version, in: query, description: "An earlier version; 0 is the built-in one. Default: the one that counts", schema: {type: integer, format: int64, minimum: 0}}
+        - {name: version, in: query, description: "An earlier version; 0 or less is the built-in one. Default: the one that counts", schema: {type: integer, format: int64}}
       responses:
         "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/Policy"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -2366,7 +2461,7 @@ paths:
       tags: [policy]
       summary: Show the tenant's settings
       parameters:
-        - {name: version, in: query, description: "An earlier version; 0 is the built-in one. Default: the one that counts", schema: {type: integer, format: int64, minimum: 0}}
+        - {name: version, in: query, description: "An earlier version; 0 or less is the built-in one. Default: the one that counts", schema: {type: integer, format: int64}}
       responses:
         "200": {description: The document, content: {application/json: {schema: {$ref: "#/components/schemas/Policy"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4449,6 +4544,24 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/reports/face-changes:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    get:
+      operationId: getFaceChanges
+      x-roles: [compliance]
+      x-audit: access.report
+      x-client: FaceChanges
+      tags: [reports]
+      summary: List the customers whose approved verifications show different people
+      description: Each approved face is compared with the customer's previous one. No case is opened.
+      responses:
+        "200": {description: The report, content: {application/json: {schema: {$ref: "#/components/schemas/FaceChanges"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/reports/iso27001:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -4664,6 +4777,32 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "429": {$ref: "#/components/responses/TooManyRequests"}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/audit/resend:
+    parameters: [{$ref: "#/components/parameters/Version"}]
+    put:
+      operationId: resendAudit
+      x-roles: [platform_admin]
+      x-audit: audit.resend
+      x-client: ResendAudit
+      tags: [audit]
+      summary: Send a range of events to the syslog sinks again
+      description: The node that answers sends them, and answers once each sink has read them. Only the current epoch is covered.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/AuditResendRequest"}
+            example: {since: "2026-03-02T09:00:00Z"}
+      responses:
+        "200": {description: Sent, content: {application/json: {schema: {$ref: "#/components/schemas/AuditResent"}}}}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/BadMediaType"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/audit/trust:
     parameters: [{$ref: "#/components/parameters/Version"}]
     get:
@@ -4774,6 +4913,8 @@ components:
       headers: {Retry-After: {schema: {type: integer}, description: Seconds}}
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
   parameters:
+    ProposalID: {name: proposal, in: path, required: true, schema: {type: string, maxLength: 64}}
+    ClientID: {name: client, in: path, required: true, schema: {type: string, maxLength: 64}}
     Version: {name: Gatehouse-Version, in: header, description: "The version of this description. Without it, answers are those of version 1", schema: {$ref: "#/components/schemas/ApiVersion"}}
     Language: {name: Accept-Language, in: header, description: "Language of the texts for customers: en (default), de, fr, es or ar", schema: {type: string}, example: "de-CH, fr;q=0.8"}
     IdempotencyKey: {name: Idempotency-Key, in: header, schema: {type: string, minLength: 1, maxLength: 255}}
@@ -5258,6 +5399,17 @@ components:
         bytes: {type: integer, format: int64}
         deletions: {type: integer, format: int64, description: Pictures that wait to be deleted from it}
         free_bytes: {type: integer, format: int64, description: Only of the current target if it is a folder}
+    BackupProposal:
+      type: object
+      required: [id, text, proposed_by, expires_at]
+      properties:
+        id: {type: string}
+        text: {type: string}
+        target: {type: string, description: Absent if only the recovery secret changes}
+        keys_target: {type: string}
+        proposed_by: {type: string}
+        approved_by: {type: string, description: Set while the change waits for its proposer}
+        expires_at: {type: string, format: date-time}
     BackupSecret:
       type: object
       required: [secret]
@@ -5324,6 +5476,7 @@ components:
         copy: {type: boolean, description: "The cluster was restored with `--copy`: it sends no webhooks and forwards no audit events"}
         unchecked_nodes: {type: array, items: {type: string}, description: "Only when enabling: nodes that are down, sealed or too old to prove that they can write"}
         second: {$ref: "#/components/schemas/Backup"}
+        proposal: {$ref: "#/components/schemas/BackupProposal"}
         standbys: {type: array, items: {$ref: "#/components/schemas/Standby"}, description: The standbys that follow either backup}
     Standby:
       type: object
@@ -5387,6 +5540,8 @@ components:
         name: {type: string, minLength: 1, maxLength: 128}
         roles: {type: array, minItems: 1, maxItems: 7, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string, maxLength: 64, description: Label under which the client's sessions are counted}
+        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
+        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: Requests for an older version are refused}
         certificate: {type: string, maxLength: 16384, description: "PEM of the client's certificate; instead of an API key"}
     Client:
       type: object
@@ -5396,6 +5551,8 @@ components:
         name: {type: string}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
         branch: {type: string}
+        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
+        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: Requests for an older version are refused}
         credential: {$ref: "#/components/schemas/ClientCredential"}
         token_subject: {type: string, description: "Set if the client uses access tokens. `credential` is then `key`, and `roles` has every role that its tokens have had"}
         rotated_at: {type: string, format: date-time, description: When the API key was last replaced}
@@ -5426,6 +5583,14 @@ components:
       additionalProperties: false
       properties:
         branch: {type: string, maxLength: 64, description: The empty label removes the branch}
+        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`. Default: as it is"}
+    ClientLimits:
+      type: object
+      additionalProperties: false
+      properties:
+        branch: {type: string, maxLength: 64}
+        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
+        minimum_api_version: {type: integer, minimum: 1, maximum: 3, description: Requests for an older version are refused}
     StatisticsBucket: {type: string, enum: [hour, day, week, month]}
     StatisticsFormat: {type: string, enum: [json, csv]}
     Statistics:
@@ -5567,6 +5732,8 @@ components:
       properties:
         name: {type: string, maxLength: 128, description: "The person's name, for colleagues"}
         login: {type: string, maxLength: 128, description: "Name to sign in with, without spaces. Default: the person chooses it"}
+        branch: {type: string, maxLength: 64, description: Label under which the user's sessions are counted}
+        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
         roles: {type: array, minItems: 1, maxItems: 7, items: {$ref: "#/components/schemas/Role"}}
     UserRoles:
       type: object
@@ -5582,6 +5749,8 @@ components:
         name: {type: string, description: "The person's name"}
         login: {type: string, description: Name to sign in with}
         roles: {type: array, items: {$ref: "#/components/schemas/Role"}}
+        branch: {type: string}
+        own_branch: {type: boolean, description: "It reaches only the sessions of its branch, and can have no role but `operator`"}
         state: {$ref: "#/components/schemas/UserState"}
         signed_in: {type: integer, description: Number of browsers}
         created_at: {type: string, format: date-time}
@@ -5831,14 +6000,16 @@ components:
       required: [url]
       properties:
         url: {type: string, minLength: 1, maxLength: 2048, description: "https://, or http:// to the node itself"}
-        events: {type: array, minItems: 1, maxItems: 5, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Default: all, including those of later releases"}
+        events: {type: array, minItems: 1, maxItems: 6, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Default: these six. A type of a later release is sent only if it is named"}
+        kinds: {type: array, minItems: 1, maxItems: 3, items: {$ref: "#/components/schemas/SessionKind"}, description: "The kinds of session to hear of. Default: all"}
     Webhook:
       type: object
       required: [id, url, created_at, created_by, secrets, waiting, undelivered, dropped]
       properties:
         id: {type: string}
         url: {type: string}
-        events: {type: array, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Absent: all"}
+        events: {type: array, items: {$ref: "#/components/schemas/WebhookEvent"}, description: "Absent: the default"}
+        kinds: {type: array, items: {$ref: "#/components/schemas/SessionKind"}, description: "Absent: all"}
         created_at: {type: string, format: date-time}
         created_by: {type: string, description: Client}
         secret: {type: string, description: "`whsec_…`; shown only once"}
@@ -6281,7 +6452,7 @@ components:
         chip: {$ref: "#/components/schemas/ChipReport"}
         challenge: {type: array, items: {$ref: "#/components/schemas/ChallengeTry"}, description: "The tries at the challenge, oldest first. Only for the roles reviewer and compliance"}
         expected: {$ref: "#/components/schemas/ExpectedIdentity"}
-        earlier_session: {type: string, description: The session in which this customer was last approved with another name or date of birth; only for the roles reviewer and compliance}
+        earlier_session: {type: string, description: "The session in which this customer was last approved with another name, date of birth or face; only for the roles reviewer and compliance"}
         monitored_customer: {$ref: "#/components/schemas/MonitoredCustomer"}
         face: {$ref: "#/components/schemas/FaceData"}
         likeness: {$ref: "#/components/schemas/FaceSearch"}
@@ -6756,8 +6927,8 @@ components:
         name: {type: string, minLength: 1, maxLength: 400, x-go-type-skip-optional-pointer: true}
         kind: {$ref: "#/components/schemas/ListedKind"}
         birth_date: {type: string, maxLength: 10, pattern: "^[0-9]{4}(-[0-9]{2}(-[0-9]{2})?)?$", description: "As far as it is known: `1974-08-12`, `1974-08` or `1974`"}
-        nationalities: {type: array, maxItems: 10, items: {type: string, pattern: "^[A-Z]{2}$"}, description: Two letters of ISO 3166-1 each}
-        documents: {type: array, maxItems: 10, items: {type: string, minLength: 1, maxLength: 100}, description: Numbers of documents}
+        nationalities: {type: array, maxItems: 10, items: {type: string}, description: Two capital letters of ISO 3166-1 each; another value agrees with no entry}
+        documents: {type: array, maxItems: 10, items: {type: string}, description: Numbers of documents or wallet addresses}
         threshold: {type: number, format: double, minimum: 0.5, maximum: 1, description: "The score from which a hit is an alert in this search, in place of the tenant's thresholds (by default 0.91, and 0.94 for PEPs)"}
     Screening:
       type: object
@@ -7215,6 +7386,7 @@ components:
         review: {$ref: "#/components/schemas/Review"}
         identities: {type: array, items: {$ref: "#/components/schemas/EnteredIdentity"}, description: "Identities that reviewers have typed, oldest first. Only from `GET /v1/cases/{case}`"}
         follows: {type: string, description: "The case of the same customer that decides this one, or has decided it"}
+        same_face_as: {type: string, description: "With the reason `screening.same_face`: the session of the true match who has this face"}
         other_sessions: {type: array, items: {type: string}, description: "The customer's other sessions that this case decides. Only from `GET /v1/cases/{case}`"}
         screening: {$ref: "#/components/schemas/Screening"}
         monitored: {type: boolean, description: "`true` if the session is a monitoring record: the customer is from a file, and was not verified by it"}
@@ -7225,11 +7397,29 @@ components:
         earlier_pictures: {type: array, items: {$ref: "#/components/schemas/Evidence"}, description: "Pictures that were replaced since: `GET /v1/sessions/{session}/evidence/{slot}` returns them by their id"}
         earlier_decisions: {type: array, items: {$ref: "#/components/schemas/Decision"}, description: "Decisions of the rules on earlier pictures, oldest first. Only from `GET /v1/cases/{case}`"}
         test: {type: boolean, description: "`true` in a test tenant: this is not a real verification"}
+    FaceChanges:
+      type: object
+      required: [customers, threshold, compared, not_compared]
+      properties:
+        customers: {type: array, items: {$ref: "#/components/schemas/FaceChange"}, description: The least similar first}
+        threshold: {type: number, format: double, description: The similarity below which a customer is listed}
+        compared: {type: integer, description: Customers with several approved verifications}
+        not_compared: {type: integer, description: Those of them of whom fewer than two faces are kept}
+    FaceChange:
+      type: object
+      required: [subject, earlier_session, session, similarity, approved_at, reviewed]
+      properties:
+        subject: {type: string}
+        earlier_session: {type: string}
+        session: {type: string, description: The verification that brought the other face}
+        similarity: {type: number, format: double}
+        approved_at: {type: string, format: date-time}
+        reviewed: {type: boolean, description: A person has approved it}
     EarlierMatch:
       type: object
       required: [why, subject, list, entry, category, by, at, text]
       properties:
-        why: {type: string, description: "`entry_removed` (or expired), `entry_changed`, or `other_customer`: another customer is a true match of an entry that this one has an alert for"}
+        why: {type: string, description: "`entry_removed` (or expired), `entry_changed`, or `other_customer`: another customer is a true match of an entry that this one has an alert for. `exact_hit` is no true match, but a false positive that the settings want confirmed"}
         subject: {type: string, description: The customer who was judged}
         list: {type: string}
         entry: {type: string}
@@ -7348,6 +7538,22 @@ components:
         nonce: {type: string, minLength: 8, maxLength: 128, pattern: "^[A-Za-z0-9_.+/=:-]+$"}
         recipient: {type: string, minLength: 1, maxLength: 4096, description: "Public key created by `gatehouse audit keygen`"}
         deleted_tenant: {type: string, maxLength: 64, description: "Export the log of this deleted tenant. Requires the role `platform_admin`"}
+    AuditResendRequest:
+      type: object
+      additionalProperties: false
+      description: It needs `since`, or `log` and `from`.
+      properties:
+        since: {type: string, format: date-time}
+        until: {type: string, format: date-time, description: Exclusive}
+        log: {type: string, maxLength: 64, description: "A tenant's id, or `system`. Default: all logs"}
+        from: {type: integer, format: int64, minimum: 0, description: The first `seq`}
+        to: {type: integer, format: int64, minimum: 0, description: The last `seq`}
+        sink: {type: string, maxLength: 2048, description: "As `status` names it. Default: all syslog sinks"}
+    AuditResent:
+      type: object
+      required: [events]
+      properties:
+        events: {type: integer, format: int64, description: Sent to each sink}
     CosignRequest:
       type: object
       required: [witness, checkpoint]
@@ -7371,7 +7577,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/AuditSigningKey"}
     Log: {type: string, enum: [tenant, system]}
-    ApiVersion: {type: string, enum: ["2", "3"], default: "3"}
+    ApiVersion: {type: string, enum: ["1", "2", "3"], default: "3"}
     SessionKind: {type: string, enum: [identity, reauthentication, document], description: "`identity`: a document and a selfie; only this verifies a person. `reauthentication`: a selfie, compared with the face of the customer's approved identity verification. `document`: a document alone"}
     SessionFilter: {type: string, enum: [created, collecting, submitted, approved, rejected, review, failed, expired, cancelled, erased, monitored, unmonitored], description: "Only a session of the kind `monitoring` is `monitored` or `unmonitored`. Before version 3, a `cancelled` session is `expired`"}
     SessionOrder: {type: string, enum: [oldest, newest], default: oldest}

@@ -270,8 +270,8 @@ func UnknownIDs() map[string]string {
 		"subject": id.New(id.Subject, now, rand.Reader), "entry": id.New(id.Block, now, rand.Reader), "webhook": id.New(id.Webhook, now, rand.Reader),
 		"case": id.New(id.Case, now, rand.Reader), "slot": "document_front", "seq": "0", "seal": "nothing",
 		"held": id.New(id.Subject, now, rand.Reader), "connector": "registry", "export": id.New(id.Request, now, rand.Reader),
-		"standby": id.New(id.Node, now, rand.Reader),
-		"member":  id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none",
+		"standby": id.New(id.Node, now, rand.Reader), "proposal": id.New(id.Request, now, rand.Reader),
+		"member": id.New(id.Node, now, rand.Reader), "witness": "nobody", "checkpoint": "none",
 		"list": "nothing", "version": id.New(id.List, now, rand.Reader)}
 }
 

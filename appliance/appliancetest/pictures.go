@@ -46,6 +46,16 @@ func Portrait(t testing.TB, asset string) *picture.Picture {
 	return p
 }
 
+// PassportOf draws the passport of a seed for the person in a sample: "obama" or "biden".
+func PassportOf(t testing.TB, sample string, seed uint64) []byte {
+	t.Helper()
+	portrait := Portrait(t, "samples/"+sample+".jpg")
+	if sample == "biden" { // his face is too small in the whole picture
+		portrait = portrait.Extract(540, 700, picture.Crop(300, 40, 540, 700, 540, 700), picture.Replicate)
+	}
+	return Passport(t, portrait, seed)
+}
+
 // Passport draws a passport with the portrait. Each seed yields a different name and number.
 func Passport(t testing.TB, portrait *picture.Picture, seed uint64) []byte {
 	t.Helper()

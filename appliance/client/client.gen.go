@@ -174,6 +174,16 @@ func (c *Client) RemoveStandby(ctx context.Context, standby string) (*api.Backup
 	return doJSON[api.Backup](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "backup", "standbys", standby}})
 }
 
+// ApproveBackupChange calls PUT /v1/backup/proposals/{proposal}: Approve a new target or recovery secret.
+func (c *Client) ApproveBackupChange(ctx context.Context, proposal string) (*api.Backup, error) {
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodPut, path: []string{"v1", "backup", "proposals", proposal}})
+}
+
+// RejectBackupChange calls DELETE /v1/backup/proposals/{proposal}: Drop a proposed target or recovery secret.
+func (c *Client) RejectBackupChange(ctx context.Context, proposal string) (*api.Backup, error) {
+	return doJSON[api.Backup](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "backup", "proposals", proposal}})
+}
+
 // Tier calls GET /v1/tier: Show what the storage tier holds, and whether it works.
 func (c *Client) Tier(ctx context.Context) (*api.Tier, error) {
 	return doJSON[api.Tier](ctx, c, request{method: http.MethodGet, path: []string{"v1", "tier"}})
@@ -341,6 +351,24 @@ func (c *Client) RotateClientKey(ctx context.Context, key, client string, body a
 // EndClientOverlap calls DELETE /v1/clients/{client}/keys: Stop a client's old API keys immediately.
 func (c *Client) EndClientOverlap(ctx context.Context, client string) (*api.Client, error) {
 	return doJSON[api.Client](ctx, c, request{method: http.MethodDelete, path: []string{"v1", "clients", client, "keys"}})
+}
+
+// SetClientLimits calls PUT /v1/clients/{client}/limits: Limit a client to its branch, or to newer API versions.
+func (c *Client) SetClientLimits(ctx context.Context, client string, body api.ClientLimits) (*api.Client, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "clients", client, "limits"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.Client](ctx, c, r)
+}
+
+// SetUserBranch calls PUT /v1/users/{user}/branch: Set a user's branch.
+func (c *Client) SetUserBranch(ctx context.Context, user string, body api.BranchRequest) (*api.User, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "users", user, "branch"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.User](ctx, c, r)
 }
 
 // ChangeUser calls PUT /v1/users/{user}: Change a user's roles.
@@ -639,4 +667,18 @@ func (c *Client) ControlRescreening(ctx context.Context, key string, body api.Re
 // Gallery calls GET /v1/gallery: Size, threshold and background task of the face galleries.
 func (c *Client) Gallery(ctx context.Context) (*api.Gallery, error) {
 	return doJSON[api.Gallery](ctx, c, request{method: http.MethodGet, path: []string{"v1", "gallery"}})
+}
+
+// FaceChanges calls GET /v1/reports/face-changes: List the customers whose approved verifications show different people.
+func (c *Client) FaceChanges(ctx context.Context) (*api.FaceChanges, error) {
+	return doJSON[api.FaceChanges](ctx, c, request{method: http.MethodGet, path: []string{"v1", "reports", "face-changes"}})
+}
+
+// ResendAudit calls PUT /v1/audit/resend: Send a range of events to the syslog sinks again.
+func (c *Client) ResendAudit(ctx context.Context, body api.AuditResendRequest) (*api.AuditResent, error) {
+	r, err := request{method: http.MethodPut, path: []string{"v1", "audit", "resend"}}.withJSON(body)
+	if err != nil {
+		return nil, err
+	}
+	return doJSON[api.AuditResent](ctx, c, r)
 }

@@ -91,18 +91,20 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Connectors: c.Connectors, Trust: anchors})
 	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies, anchors)
 	recomputer := recompute.New(recompute.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
+	galleries, reviews := faces.New(c.Store, c.Galleries, c.Models, pictures), review.New(c.Store, c.Screening, c.Policies, c.Galleries)
+	reviews.SameFace = galleries.SameFace
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
 		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics})
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
 		Subjects:   subject.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
-		Faces:      faces.New(c.Store, c.Galleries, c.Models, pictures),
+		Faces:      galleries,
 		Analysis:   pictures,
 		Challenges: liveness.New(c.Store, c.Models, c.Policies),
 		Approvals:  approval.New(c.Store),
 		Batch:      batch.New(c.Store, c.Screening),
-		Reviews:    review.New(c.Store, c.Screening, c.Policies, c.Galleries),
+		Reviews:    reviews,
 		Retention:  retention.New(c.Store),
 		Statistics: statistics.New(c.Store),
 		Costs:      cost.New(c.Store),

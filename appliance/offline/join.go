@@ -114,6 +114,7 @@ func Join(ctx context.Context, j JoinOptions) (out *JoinResult, err error) {
 	if err := f.Write(j.Data); err != nil {
 		return nil, err
 	}
+	_ = datadir.MarkMember(j.Data, j.SealFile, token.Cluster) // the node tries again, and warns
 	if err := os.Remove(mark); err != nil {
 		return nil, err
 	}

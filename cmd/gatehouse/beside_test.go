@@ -172,6 +172,7 @@ func beside(t *testing.T, commit string, released uint32) {
 	v.done(state.NoTenant, "", commands.Type_SETTLE_TENANT_REQUEST, &commands.SettleTenantRequest{Tenant: "ten_none"})
 	v.done(state.NoTenant, "", commands.Type_RECORD_EXPORT, &commands.RecordExport{Tenant: "ten_none"})
 	v.done(state.NoSession, v.tenant, commands.Type_ADVANCE_CHALLENGE, &commands.AdvanceChallenge{Session: "ses_none"})
+	v.done(state.NoChange, "", commands.Type_PERMIT_BACKUP, &commands.PermitBackup{})
 	v.done(state.Malformed, "", commands.Type_BEGIN_IMPORT, &commands.BeginImport{})
 	v.done(state.NoImport, "", commands.Type_IMPORT_ROWS, &commands.ImportRows{})
 	v.done(state.NoImport, "", commands.Type_FINISH_IMPORT, &commands.FinishImport{})

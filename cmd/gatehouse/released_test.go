@@ -2,6 +2,7 @@ package main_test
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
@@ -10,7 +11,9 @@ import (
 	"testing"
 	"time"
 
+	"gatehouse/appliance/api"
 	"gatehouse/appliance/appliancetest/crash"
+	"gatehouse/store/testwait"
 )
 
 // Release 0.2.0 has written this directory, with its own models and runtime. It has a customer,
@@ -21,17 +24,23 @@ const (
 	releasedSelfie    = "ccb078e9917af60c5f664b03fdc38d3eb935dfe9560946cd319e92f818aba227" // SHA-256
 )
 
-// All data from the release is present before and after the upgrade is finalised, and the current models find
-// the faces that its models enrolled.
-func TestDirectoryOfTheRelease(t *testing.T) {
-	t.Parallel()
-	s := &served{dir: t.TempDir()}
-	in := func(name string) string { return filepath.Join(s.dir, name) }
-	if out, err := exec.Command("tar", "-xzf", releasedDirectory, "-C", s.dir).CombinedOutput(); err != nil {
+// unpackRelease returns a stopped node on a directory that a release has written, and the paths of the files beside it.
+func unpackRelease(t *testing.T, archive string) (s *served, in func(name string) string) {
+	s = &served{dir: t.TempDir()}
+	in = func(name string) string { return filepath.Join(s.dir, name) }
+	if out, err := exec.Command("tar", "-xzf", archive, "-C", s.dir).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	s.Program = crash.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
 	s.endWith(t)
+	return s, in
+}
+
+// All data from the release is present before and after the upgrade is finalised, and the current models find
+// the faces that its models enrolled.
+func TestDirectoryOfTheRelease(t *testing.T) {
+	t.Parallel()
+	s, in := unpackRelease(t, releasedDirectory)
 	answered := func(name string) shownSession { return one[shownSession](t, string(readFile(t, in(name+".json")))) }
 	customer, doubtful, erased := answered("approved"), answered("review"), answered("erased")
 	type list struct {
@@ -78,4 +87,53 @@ func TestDirectoryOfTheRelease(t *testing.T) {
 	s.start(t)
 	holds()
 	s.stop(t)
+}
+
+// Release 0.4.0 has written this directory. It has approved two people under one reference, and has a proposal whose
+// proposer is revoked. Beside it is the export of a second tenant, which has one customer.
+func TestDirectoryOfVersion5(t *testing.T) {
+	t.Parallel()
+	s, in := unpackRelease(t, "testdata/directory.0.4.0.tar.gz")
+	hasSelfies := func(s *served, profile string, want int) {
+		t.Helper()
+		all := does[api.Sessions](t, s, profile, "session", "list").Sessions
+		if len(all) != want {
+			t.Errorf("sessions: %+v", all)
+		}
+		for _, one := range all {
+			s.as(t, profile, "session", "result", one.Id, "--purpose", "audit").code0(t)
+			s.as(t, profile, "session", "evidence", one.Id, "selfie", "--purpose", "audit", "--out", in("selfie.jpg"), "--force").code0(t)
+		}
+	}
+	isProposed := func() bool { return does[api.Retention](t, s, "admin", "retention", "show").Proposal != nil }
+	s.start(t)
+	if !isProposed() {
+		t.Error("the proposal has lapsed before the upgrade is finalised")
+	}
+	s.as(t, "admin", "cluster", "finalise").code0(t)
+	testwait.For(t, "the proposal lapses", func() bool { return !isProposed() })
+	hasSelfies(s, "staff", 2)
+	if changed := does[api.FaceChanges](t, s, "staff", "report", "faces"); len(changed.Customers) != 1 {
+		t.Errorf("the report of changed faces: %+v", changed)
+	}
+	if !does[struct{ Consistent bool }](t, s, "staff", "audit", "consistency", in("checkpoint")).Consistent {
+		t.Error("the log does not extend that of the release")
+	}
+	s.stop(t)
+
+	const exported = "ten_06hc5agmetrc5frtknshk4410o"
+	other := serve(t)
+	if o := other.as(t, "admin", "tenant", "import", in("second.tar.age"), "--identity", in("receiver.key")); o.code != 0 {
+		t.Fatalf("%+v", o)
+	}
+	other.as(t, "admin", "tenant", "resume", exported).code0(t)
+	profile := one[map[string]any](t, string(readFile(t, other.profile("admin"))))
+	profile["key"] = one[map[string]any](t, string(readFile(t, in("second-staff.json"))))["key"]
+	text, err := json.Marshal(profile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	saved(t, other.profile("staff"), text)
+	hasSelfies(other, "staff", 1)
+	other.stop(t)
 }

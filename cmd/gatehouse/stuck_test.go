@@ -12,7 +12,6 @@ import (
 
 	"gatehouse/appliance"
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/appliancetest/crash"
 	commands "gatehouse/store/command"
 	"gatehouse/store/earlier"
 	"gatehouse/store/testtier"
@@ -56,13 +55,7 @@ func (s *served) unstick(t *testing.T) {
 func TestStuckDirectory(t *testing.T) {
 	testtier.Full(t)
 	t.Parallel()
-	s := &served{dir: t.TempDir()}
-	in := func(name string) string { return filepath.Join(s.dir, name) }
-	if out, err := exec.Command("tar", "-xzf", stuckDirectory, "-C", s.dir).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	s.Program = crash.Program{Binary: binary, Data: in("data"), Log: &s.log, Flags: []string{"--seal-file", in("data.seal")}}
-	s.endWith(t)
+	s, in := unpackRelease(t, stuckDirectory)
 	s.start(t)
 	s.unstick(t)
 	for _, one := range does[api.Sessions](t, s, "staff", "session", "list").Sessions {

@@ -24,6 +24,7 @@ const (
 	AuditChallenge Action = "audit.challenge"
 	AuditCosign    Action = "audit.cosign"
 	AuditExport    Action = "audit.export"
+	AuditResend    Action = "audit.resend"
 	AuditVerify    Action = "audit.verify"
 
 	AuthConfirm Action = "auth.confirm"
@@ -62,6 +63,7 @@ const (
 
 	ConfigActivate Action = "config.activate"
 	ConfigApprove  Action = "config.approve"
+	ConfigLapse    Action = "config.lapse"
 	ConfigPropose  Action = "config.propose"
 	ConfigReject   Action = "config.reject"
 	ConfigRollback Action = "config.rollback"
@@ -279,6 +281,7 @@ var actionDescriptions = []actionDescription{
 	{action: AuditChallenge, text: "an auditor's nonce was received"},
 	{action: AuditCosign, text: "a checkpoint was cosigned by an auditor or another node"},
 	{action: AuditExport, text: "a bundle for an auditor was exported"},
+	{action: AuditResend, text: "events are forwarded again", since: 6},
 	{action: AuditVerify, text: "an audit log was verified"},
 	{action: AuthConfirm, text: "a signed-in actor authenticated again", since: 4},
 	{action: AuthDeny, text: "a sign-in or a credential was not accepted"},
@@ -298,7 +301,7 @@ var actionDescriptions = []actionDescription{
 	{action: BackupVerify, text: "a backup was read and verified"},
 	{action: BlocklistAdd, text: "a face was put on the blocklist"},
 	{action: BlocklistRemove, text: "a face was taken off the blocklist"},
-	{action: ClientBranch, since: 5, text: "the branch of an API client was changed"},
+	{action: ClientBranch, since: 5, text: "the branch or the limits of an API client were changed"},
 	{action: ClientCreate, text: "an API client was created"},
 	{action: ClientRevoke, text: "an API client was revoked"},
 	{action: ClientRotate, text: "the credential of an API client was replaced"},
@@ -309,6 +312,7 @@ var actionDescriptions = []actionDescription{
 	{action: CommandRefused, text: "a command was refused by a rule of the state"},
 	{action: ConfigActivate, text: "a configuration of a tenant took effect"},
 	{action: ConfigApprove, text: "a change of configuration was approved by a second person"},
+	{action: ConfigLapse, text: "a proposed change expired, or its proposer left", since: 6},
 	{action: ConfigPropose, text: "a change of configuration was proposed"},
 	{action: ConfigReject, text: "a proposed change of configuration was rejected"},
 	{action: ConfigRollback, text: "an earlier configuration took effect again"},

@@ -144,6 +144,7 @@ const (
 	Type_SET_TOKEN_ISSUER        Type = 230 // whose OAuth2 access tokens a tenant accepts
 	Type_ENROL_TOKEN_CLIENT      Type = 231 // a token's subject is new, or has a new role
 	Type_ASSIGN_CASE             Type = 140
+	Type_PERMIT_BACKUP           Type = 240 // a new target or recovery secret is proposed, approved or dropped
 	Type_NOTE_CASE               Type = 141 // a note without a decision
 )
 
@@ -264,6 +265,7 @@ var (
 		230: "SET_TOKEN_ISSUER",
 		231: "ENROL_TOKEN_CLIENT",
 		140: "ASSIGN_CASE",
+		240: "PERMIT_BACKUP",
 		141: "NOTE_CASE",
 	}
 	Type_value = map[string]int32{
@@ -381,6 +383,7 @@ var (
 		"SET_TOKEN_ISSUER":        230,
 		"ENROL_TOKEN_CLIENT":      231,
 		"ASSIGN_CASE":             140,
+		"PERMIT_BACKUP":           240,
 		"NOTE_CASE":               141,
 	}
 )
@@ -1671,7 +1674,9 @@ func (x *CreateClient) GetClient() *Client {
 type SetBranch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Client        string                 `protobuf:"bytes,1,opt,name=client,proto3" json:"client,omitempty"`
-	Branch        string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"` // empty: none
+	Branch        string                 `protobuf:"bytes,2,opt,name=branch,proto3" json:"branch,omitempty"`                                             // empty: none
+	OwnBranch     *bool                  `protobuf:"varint,3,opt,name=own_branch,json=ownBranch,proto3,oneof" json:"own_branch,omitempty"`               // absent: as it is
+	MinApiVersion *uint32                `protobuf:"varint,4,opt,name=min_api_version,json=minApiVersion,proto3,oneof" json:"min_api_version,omitempty"` // likewise
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1718,6 +1723,20 @@ func (x *SetBranch) GetBranch() string {
 		return x.Branch
 	}
 	return ""
+}
+
+func (x *SetBranch) GetOwnBranch() bool {
+	if x != nil && x.OwnBranch != nil {
+		return *x.OwnBranch
+	}
+	return false
+}
+
+func (x *SetBranch) GetMinApiVersion() uint32 {
+	if x != nil && x.MinApiVersion != nil {
+		return *x.MinApiVersion
+	}
+	return 0
 }
 
 type RevokeClient struct {
@@ -2488,6 +2507,7 @@ type Complete struct {
 	CloneSuspected     bool                   `protobuf:"varint,117,opt,name=clone_suspected,json=cloneSuspected,proto3" json:"clone_suspected,omitempty"` // the chip gave a wrong response
 	DiscardFrames      bool                   `protobuf:"varint,140,opt,name=discard_frames,json=discardFrames,proto3" json:"discard_frames,omitempty"`    // the tenant does not keep them after the decision
 	DiscardSelfie      bool                   `protobuf:"varint,141,opt,name=discard_selfie,json=discardSelfie,proto3" json:"discard_selfie,omitempty"`    // nor the selfie
+	SameFaceAs         string                 `protobuf:"bytes,240,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"`            // with the outcome review: the session of a true match who has this face
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2681,6 +2701,13 @@ func (x *Complete) GetDiscardSelfie() bool {
 		return x.DiscardSelfie
 	}
 	return false
+}
+
+func (x *Complete) GetSameFaceAs() string {
+	if x != nil {
+		return x.SameFaceAs
+	}
+	return ""
 }
 
 // Screened has the versions of the lists that a name was compared with.
@@ -4622,6 +4649,7 @@ type ChangeWebhook struct {
 	Types         []string               `protobuf:"bytes,3,rep,name=types,proto3" json:"types,omitempty"`
 	Secret        []byte                 `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"` // sealed: signs as well from now on
 	Drop          bool                   `protobuf:"varint,5,opt,name=drop,proto3" json:"drop,omitempty"`    // the earlier one signs no more
+	Kinds         []string               `protobuf:"bytes,240,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4689,6 +4717,13 @@ func (x *ChangeWebhook) GetDrop() bool {
 		return x.Drop
 	}
 	return false
+}
+
+func (x *ChangeWebhook) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
 }
 
 type RemoveWebhook struct {
@@ -6834,8 +6869,9 @@ type ScreeningRecord struct {
 	Subject       string                 `protobuf:"bytes,9,opt,name=subject,proto3" json:"subject,omitempty"` // whose key seals hit and note
 	By            *Actor                 `protobuf:"bytes,10,opt,name=by,proto3" json:"by,omitempty"`
 	AtNs          int64                  `protobuf:"varint,11,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
-	Index         uint64                 `protobuf:"varint,12,opt,name=index,proto3" json:"index,omitempty"` // the entry that made it
-	Note          []byte                 `protobuf:"bytes,13,opt,name=note,proto3" json:"note,omitempty"`    // sealed: the rationale, or the enhanced due diligence
+	Index         uint64                 `protobuf:"varint,12,opt,name=index,proto3" json:"index,omitempty"`  // the entry that made it
+	Note          []byte                 `protobuf:"bytes,13,opt,name=note,proto3" json:"note,omitempty"`     // sealed: the rationale, or the enhanced due diligence
+	Exact         bool                   `protobuf:"varint,240,opt,name=exact,proto3" json:"exact,omitempty"` // of a judged hit: a sanctions entry has the very name
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6961,12 +6997,20 @@ func (x *ScreeningRecord) GetNote() []byte {
 	return nil
 }
 
+func (x *ScreeningRecord) GetExact() bool {
+	if x != nil {
+		return x.Exact
+	}
+	return false
+}
+
 type JudgeHits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
 	Same          bool                   `protobuf:"varint,2,opt,name=same,proto3" json:"same,omitempty"`
 	Hits          []*ScreeningRecord     `protobuf:"bytes,3,rep,name=hits,proto3" json:"hits,omitempty"`
-	Rationale     []byte                 `protobuf:"bytes,4,opt,name=rationale,proto3" json:"rationale,omitempty"` // sealed
+	Rationale     []byte                 `protobuf:"bytes,4,opt,name=rationale,proto3" json:"rationale,omitempty"`                 // sealed
+	SameFace      []string               `protobuf:"bytes,240,rep,name=same_face,json=sameFace,proto3" json:"same_face,omitempty"` // of a true match: sessions of other people that have the face
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7025,6 +7069,13 @@ func (x *JudgeHits) GetHits() []*ScreeningRecord {
 func (x *JudgeHits) GetRationale() []byte {
 	if x != nil {
 		return x.Rationale
+	}
+	return nil
+}
+
+func (x *JudgeHits) GetSameFace() []string {
+	if x != nil {
+		return x.SameFace
 	}
 	return nil
 }
@@ -8926,8 +8977,10 @@ type Client struct {
 	RotatedBy     []*Issuer `protobuf:"bytes,102,rep,name=rotated_by,json=rotatedBy,proto3" json:"rotated_by,omitempty"`
 	TokenSubject  string    `protobuf:"bytes,200,opt,name=token_subject,json=tokenSubject,proto3" json:"token_subject,omitempty"` // it has no key or certificate, but access tokens with this subject
 	RevokedNs     int64     `protobuf:"varint,8,opt,name=revoked_ns,json=revokedNs,proto3" json:"revoked_ns,omitempty"`
-	Branch        string    `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"` // under which its sessions are counted
-	Issuer        *Issuer   `protobuf:"bytes,9,opt,name=issuer,proto3" json:"issuer,omitempty"`  // who created it; set by the state
+	Branch        string    `protobuf:"bytes,87,opt,name=branch,proto3" json:"branch,omitempty"`                                        // under which its sessions are counted
+	Issuer        *Issuer   `protobuf:"bytes,9,opt,name=issuer,proto3" json:"issuer,omitempty"`                                         // who created it; set by the state
+	OwnBranch     bool      `protobuf:"varint,240,opt,name=own_branch,json=ownBranch,proto3" json:"own_branch,omitempty"`               // it reaches only the sessions of its branch
+	MinApiVersion uint32    `protobuf:"varint,241,opt,name=min_api_version,json=minApiVersion,proto3" json:"min_api_version,omitempty"` // 0: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9058,6 +9111,20 @@ func (x *Client) GetIssuer() *Issuer {
 		return x.Issuer
 	}
 	return nil
+}
+
+func (x *Client) GetOwnBranch() bool {
+	if x != nil {
+		return x.OwnBranch
+	}
+	return false
+}
+
+func (x *Client) GetMinApiVersion() uint32 {
+	if x != nil {
+		return x.MinApiVersion
+	}
+	return 0
 }
 
 // Issuer records that a client or user created or reset a credential, and so may know its secret.
@@ -12609,6 +12676,8 @@ type Webhook struct {
 	Settled       bool     `protobuf:"varint,9,opt,name=settled,proto3" json:"settled,omitempty"`
 	Before        []string `protobuf:"bytes,10,rep,name=before,proto3" json:"before,omitempty"`
 	OffBefore     bool     `protobuf:"varint,11,opt,name=off_before,json=offBefore,proto3" json:"off_before,omitempty"`
+	Kinds         []string `protobuf:"bytes,240,rep,name=kinds,proto3" json:"kinds,omitempty"` // of sessions; empty: all
+	KindsBefore   []string `protobuf:"bytes,241,rep,name=kinds_before,json=kindsBefore,proto3" json:"kinds_before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -12718,6 +12787,20 @@ func (x *Webhook) GetOffBefore() bool {
 		return x.OffBefore
 	}
 	return false
+}
+
+func (x *Webhook) GetKinds() []string {
+	if x != nil {
+		return x.Kinds
+	}
+	return nil
+}
+
+func (x *Webhook) GetKindsBefore() []string {
+	if x != nil {
+		return x.KindsBefore
+	}
+	return nil
 }
 
 type Webhooks struct {
@@ -13154,11 +13237,12 @@ type Case struct {
 	Holder        *Actor                 `protobuf:"bytes,11,opt,name=holder,proto3" json:"holder,omitempty"`                   // who has claimed it
 	LeaseNs       int64                  `protobuf:"varint,12,opt,name=lease_ns,json=leaseNs,proto3" json:"lease_ns,omitempty"` // until then
 	Steps         []*Step                `protobuf:"bytes,13,rep,name=steps,proto3" json:"steps,omitempty"`
-	Earlier       []*Evidence            `protobuf:"bytes,14,rep,name=earlier,proto3" json:"earlier,omitempty"`    // pictures that others have replaced
-	Follows       string                 `protobuf:"bytes,45,opt,name=follows,proto3" json:"follows,omitempty"`    // the session of the same person whose case decides this one, or has done so
-	Separate      bool                   `protobuf:"varint,46,opt,name=separate,proto3" json:"separate,omitempty"` // it was rejected with that case, but has doubts of its own and is reopened on its own
-	Assignee      string                 `protobuf:"bytes,70,opt,name=assignee,proto3" json:"assignee,omitempty"`  // who is asked to take it
-	Comments      []*Step                `protobuf:"bytes,71,rep,name=comments,proto3" json:"comments,omitempty"`  // notes without a decision: by, at_ns and note
+	Earlier       []*Evidence            `protobuf:"bytes,14,rep,name=earlier,proto3" json:"earlier,omitempty"`                            // pictures that others have replaced
+	Follows       string                 `protobuf:"bytes,45,opt,name=follows,proto3" json:"follows,omitempty"`                            // the session of the same person whose case decides this one, or has done so
+	Separate      bool                   `protobuf:"varint,46,opt,name=separate,proto3" json:"separate,omitempty"`                         // it was rejected with that case, but has doubts of its own and is reopened on its own
+	Assignee      string                 `protobuf:"bytes,70,opt,name=assignee,proto3" json:"assignee,omitempty"`                          // who is asked to take it
+	Comments      []*Step                `protobuf:"bytes,71,rep,name=comments,proto3" json:"comments,omitempty"`                          // notes without a decision: by, at_ns and note
+	SameFaceAs    string                 `protobuf:"bytes,240,opt,name=same_face_as,json=sameFaceAs,proto3" json:"same_face_as,omitempty"` // the session of a true match who has this face
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13317,6 +13401,13 @@ func (x *Case) GetComments() []*Step {
 		return x.Comments
 	}
 	return nil
+}
+
+func (x *Case) GetSameFaceAs() string {
+	if x != nil {
+		return x.SameFaceAs
+	}
+	return ""
 }
 
 // Step that somebody took in a case.
@@ -13529,8 +13620,12 @@ type User struct {
 	CreatedBy     string                 `protobuf:"bytes,10,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	CreatedNs     int64                  `protobuf:"varint,11,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
 	DisabledNs    int64                  `protobuf:"varint,12,opt,name=disabled_ns,json=disabledNs,proto3" json:"disabled_ns,omitempty"`
-	Revision      uint64                 `protobuf:"varint,13,opt,name=revision,proto3" json:"revision,omitempty"` // the entry that saved it; set by the state
-	Issuers       []*Issuer              `protobuf:"bytes,14,rep,name=issuers,proto3" json:"issuers,omitempty"`    // who invited or reset the user, the latest last; set by the state
+	Revision      uint64                 `protobuf:"varint,13,opt,name=revision,proto3" json:"revision,omitempty"`                             // the entry that saved it; set by the state
+	Issuers       []*Issuer              `protobuf:"bytes,14,rep,name=issuers,proto3" json:"issuers,omitempty"`                                // who invited or reset the user, the latest last; set by the state
+	Branch        string                 `protobuf:"bytes,240,opt,name=branch,proto3" json:"branch,omitempty"`                                 // under which its sessions are counted
+	OwnBranch     bool                   `protobuf:"varint,241,opt,name=own_branch,json=ownBranch,proto3" json:"own_branch,omitempty"`         // it reaches only the sessions of its branch
+	LapsedNs      int64                  `protobuf:"varint,242,opt,name=lapsed_ns,json=lapsedNs,proto3" json:"lapsed_ns,omitempty"`            // when it was last disabled or lost a role; set by the state
+	SignedOutNs   int64                  `protobuf:"varint,243,opt,name=signed_out_ns,json=signedOutNs,proto3" json:"signed_out_ns,omitempty"` // when it last signed out, or was signed out; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -13663,16 +13758,45 @@ func (x *User) GetIssuers() []*Issuer {
 	return nil
 }
 
+func (x *User) GetBranch() string {
+	if x != nil {
+		return x.Branch
+	}
+	return ""
+}
+
+func (x *User) GetOwnBranch() bool {
+	if x != nil {
+		return x.OwnBranch
+	}
+	return false
+}
+
+func (x *User) GetLapsedNs() int64 {
+	if x != nil {
+		return x.LapsedNs
+	}
+	return 0
+}
+
+func (x *User) GetSignedOutNs() int64 {
+	if x != nil {
+		return x.SignedOutNs
+	}
+	return 0
+}
+
 // Login is a browser in which a user is signed in.
 type Login struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Authn         string                 `protobuf:"bytes,1,opt,name=authn,proto3" json:"authn,omitempty"`
-	CreatedNs     int64                  `protobuf:"varint,2,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
-	SeenNs        int64                  `protobuf:"varint,3,opt,name=seen_ns,json=seenNs,proto3" json:"seen_ns,omitempty"`       // used last, to about a minute
-	StrongNs      int64                  `protobuf:"varint,4,opt,name=strong_ns,json=strongNs,proto3" json:"strong_ns,omitempty"` // when the person last proved more than a password; 0: not yet
-	DueNs         int64                  `protobuf:"varint,5,opt,name=due_ns,json=dueNs,proto3" json:"due_ns,omitempty"`          // of its deadline; set by the state
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Authn           string                 `protobuf:"bytes,1,opt,name=authn,proto3" json:"authn,omitempty"`
+	CreatedNs       int64                  `protobuf:"varint,2,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
+	SeenNs          int64                  `protobuf:"varint,3,opt,name=seen_ns,json=seenNs,proto3" json:"seen_ns,omitempty"`                             // used last, to about a minute
+	StrongNs        int64                  `protobuf:"varint,4,opt,name=strong_ns,json=strongNs,proto3" json:"strong_ns,omitempty"`                       // when the person last proved more than a password; 0: not yet
+	DueNs           int64                  `protobuf:"varint,5,opt,name=due_ns,json=dueNs,proto3" json:"due_ns,omitempty"`                                // of its deadline; set by the state
+	ProviderSession []byte                 `protobuf:"bytes,240,opt,name=provider_session,json=providerSession,proto3" json:"provider_session,omitempty"` // blind index of the session (sid) at the identity provider
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Login) Reset() {
@@ -13738,6 +13862,13 @@ func (x *Login) GetDueNs() int64 {
 		return x.DueNs
 	}
 	return 0
+}
+
+func (x *Login) GetProviderSession() []byte {
+	if x != nil {
+		return x.ProviderSession
+	}
+	return nil
 }
 
 // Provider of identities (OpenID Connect) that signs in a tenant's staff.
@@ -13973,6 +14104,7 @@ type TokenIssuer struct {
 	Roles         []*Group               `protobuf:"bytes,7,rep,name=roles,proto3" json:"roles,omitempty"`
 	CreatedBy     string                 `protobuf:"bytes,8,opt,name=created_by,json=createdBy,proto3" json:"created_by,omitempty"`
 	CreatedNs     int64                  `protobuf:"varint,9,opt,name=created_ns,json=createdNs,proto3" json:"created_ns,omitempty"`
+	ClaimedNs     int64                  `protobuf:"varint,240,opt,name=claimed_ns,json=claimedNs,proto3" json:"claimed_ns,omitempty"` // since when the tenant has had this issuer and audience; 0: created_ns; set by the state
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -14066,6 +14198,13 @@ func (x *TokenIssuer) GetCreatedBy() string {
 func (x *TokenIssuer) GetCreatedNs() int64 {
 	if x != nil {
 		return x.CreatedNs
+	}
+	return 0
+}
+
+func (x *TokenIssuer) GetClaimedNs() int64 {
+	if x != nil {
+		return x.ClaimedNs
 	}
 	return 0
 }
@@ -15029,6 +15168,168 @@ func (x *SetBackup) GetSameAs() string {
 	return ""
 }
 
+// PermitBackup has either a proposal or the id of the pending one.
+type PermitBackup struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Proposal      *BackupProposal        `protobuf:"bytes,1,opt,name=proposal,proto3" json:"proposal,omitempty"`
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Approve       bool                   `protobuf:"varint,3,opt,name=approve,proto3" json:"approve,omitempty"` // else it is dropped
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PermitBackup) Reset() {
+	*x = PermitBackup{}
+	mi := &file_command_proto_msgTypes[197]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PermitBackup) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PermitBackup) ProtoMessage() {}
+
+func (x *PermitBackup) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[197]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PermitBackup.ProtoReflect.Descriptor instead.
+func (*PermitBackup) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{197}
+}
+
+func (x *PermitBackup) GetProposal() *BackupProposal {
+	if x != nil {
+		return x.Proposal
+	}
+	return nil
+}
+
+func (x *PermitBackup) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *PermitBackup) GetApprove() bool {
+	if x != nil {
+		return x.Approve
+	}
+	return false
+}
+
+// BackupProposal is a change that gives its proposer the data of all tenants. Once approved, the proposer may make it.
+type BackupProposal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Target        string                 `protobuf:"bytes,2,opt,name=target,proto3" json:"target,omitempty"` // empty: only the recovery secret changes
+	Keys          string                 `protobuf:"bytes,3,opt,name=keys,proto3" json:"keys,omitempty"`
+	Home          string                 `protobuf:"bytes,4,opt,name=home,proto3" json:"home,omitempty"` // the tenant that the administrators' credentials belong to
+	By            *Actor                 `protobuf:"bytes,5,opt,name=by,proto3" json:"by,omitempty"`     // this and what follows is set by the state
+	AtNs          int64                  `protobuf:"varint,6,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
+	ApprovedBy    *Actor                 `protobuf:"bytes,7,opt,name=approved_by,json=approvedBy,proto3" json:"approved_by,omitempty"`
+	Receiver      []byte                 `protobuf:"bytes,8,opt,name=receiver,proto3" json:"receiver,omitempty"` // public key of the recovery secret; set by the proposer
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupProposal) Reset() {
+	*x = BackupProposal{}
+	mi := &file_command_proto_msgTypes[198]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupProposal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupProposal) ProtoMessage() {}
+
+func (x *BackupProposal) ProtoReflect() protoreflect.Message {
+	mi := &file_command_proto_msgTypes[198]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupProposal.ProtoReflect.Descriptor instead.
+func (*BackupProposal) Descriptor() ([]byte, []int) {
+	return file_command_proto_rawDescGZIP(), []int{198}
+}
+
+func (x *BackupProposal) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *BackupProposal) GetTarget() string {
+	if x != nil {
+		return x.Target
+	}
+	return ""
+}
+
+func (x *BackupProposal) GetKeys() string {
+	if x != nil {
+		return x.Keys
+	}
+	return ""
+}
+
+func (x *BackupProposal) GetHome() string {
+	if x != nil {
+		return x.Home
+	}
+	return ""
+}
+
+func (x *BackupProposal) GetBy() *Actor {
+	if x != nil {
+		return x.By
+	}
+	return nil
+}
+
+func (x *BackupProposal) GetAtNs() int64 {
+	if x != nil {
+		return x.AtNs
+	}
+	return 0
+}
+
+func (x *BackupProposal) GetApprovedBy() *Actor {
+	if x != nil {
+		return x.ApprovedBy
+	}
+	return nil
+}
+
+func (x *BackupProposal) GetReceiver() []byte {
+	if x != nil {
+		return x.Receiver
+	}
+	return nil
+}
+
 // Backup is an archive of the cluster.
 type Backup struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -15045,7 +15346,7 @@ type Backup struct {
 
 func (x *Backup) Reset() {
 	*x = Backup{}
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15057,7 +15358,7 @@ func (x *Backup) String() string {
 func (*Backup) ProtoMessage() {}
 
 func (x *Backup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[197]
+	mi := &file_command_proto_msgTypes[199]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15070,7 +15371,7 @@ func (x *Backup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backup.ProtoReflect.Descriptor instead.
 func (*Backup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{197}
+	return file_command_proto_rawDescGZIP(), []int{199}
 }
 
 func (x *Backup) GetTarget() string {
@@ -15134,7 +15435,7 @@ type RetiredBackup struct {
 
 func (x *RetiredBackup) Reset() {
 	*x = RetiredBackup{}
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15146,7 +15447,7 @@ func (x *RetiredBackup) String() string {
 func (*RetiredBackup) ProtoMessage() {}
 
 func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[198]
+	mi := &file_command_proto_msgTypes[200]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15159,7 +15460,7 @@ func (x *RetiredBackup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackup.ProtoReflect.Descriptor instead.
 func (*RetiredBackup) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{198}
+	return file_command_proto_rawDescGZIP(), []int{200}
 }
 
 func (x *RetiredBackup) GetKeys() string {
@@ -15185,7 +15486,7 @@ type RetiredBackups struct {
 
 func (x *RetiredBackups) Reset() {
 	*x = RetiredBackups{}
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15197,7 +15498,7 @@ func (x *RetiredBackups) String() string {
 func (*RetiredBackups) ProtoMessage() {}
 
 func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[199]
+	mi := &file_command_proto_msgTypes[201]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15210,7 +15511,7 @@ func (x *RetiredBackups) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetiredBackups.ProtoReflect.Descriptor instead.
 func (*RetiredBackups) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{199}
+	return file_command_proto_rawDescGZIP(), []int{201}
 }
 
 func (x *RetiredBackups) GetAll() []*RetiredBackup {
@@ -15232,7 +15533,7 @@ type Periods struct {
 
 func (x *Periods) Reset() {
 	*x = Periods{}
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15244,7 +15545,7 @@ func (x *Periods) String() string {
 func (*Periods) ProtoMessage() {}
 
 func (x *Periods) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[200]
+	mi := &file_command_proto_msgTypes[202]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15257,7 +15558,7 @@ func (x *Periods) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Periods.ProtoReflect.Descriptor instead.
 func (*Periods) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{200}
+	return file_command_proto_rawDescGZIP(), []int{202}
 }
 
 func (x *Periods) GetPictures() uint32 {
@@ -15294,7 +15595,7 @@ type SetRetention struct {
 
 func (x *SetRetention) Reset() {
 	*x = SetRetention{}
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15306,7 +15607,7 @@ func (x *SetRetention) String() string {
 func (*SetRetention) ProtoMessage() {}
 
 func (x *SetRetention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[201]
+	mi := &file_command_proto_msgTypes[203]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15319,7 +15620,7 @@ func (x *SetRetention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRetention.ProtoReflect.Descriptor instead.
 func (*SetRetention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{201}
+	return file_command_proto_rawDescGZIP(), []int{203}
 }
 
 func (x *SetRetention) GetPeriods() *Periods {
@@ -15359,7 +15660,7 @@ type Retention struct {
 
 func (x *Retention) Reset() {
 	*x = Retention{}
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15371,7 +15672,7 @@ func (x *Retention) String() string {
 func (*Retention) ProtoMessage() {}
 
 func (x *Retention) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[202]
+	mi := &file_command_proto_msgTypes[204]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15384,7 +15685,7 @@ func (x *Retention) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retention.ProtoReflect.Descriptor instead.
 func (*Retention) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{202}
+	return file_command_proto_rawDescGZIP(), []int{204}
 }
 
 func (x *Retention) GetPeriods() *Periods {
@@ -15445,7 +15746,7 @@ type SetHold struct {
 
 func (x *SetHold) Reset() {
 	*x = SetHold{}
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15457,7 +15758,7 @@ func (x *SetHold) String() string {
 func (*SetHold) ProtoMessage() {}
 
 func (x *SetHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[203]
+	mi := &file_command_proto_msgTypes[205]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15470,7 +15771,7 @@ func (x *SetHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetHold.ProtoReflect.Descriptor instead.
 func (*SetHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{203}
+	return file_command_proto_rawDescGZIP(), []int{205}
 }
 
 func (x *SetHold) GetHold() *Hold {
@@ -15489,7 +15790,7 @@ type ClearHold struct {
 
 func (x *ClearHold) Reset() {
 	*x = ClearHold{}
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15501,7 +15802,7 @@ func (x *ClearHold) String() string {
 func (*ClearHold) ProtoMessage() {}
 
 func (x *ClearHold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[204]
+	mi := &file_command_proto_msgTypes[206]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15514,7 +15815,7 @@ func (x *ClearHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClearHold.ProtoReflect.Descriptor instead.
 func (*ClearHold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{204}
+	return file_command_proto_rawDescGZIP(), []int{206}
 }
 
 func (x *ClearHold) GetObject() string {
@@ -15540,7 +15841,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15552,7 +15853,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[205]
+	mi := &file_command_proto_msgTypes[207]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15565,7 +15866,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{205}
+	return file_command_proto_rawDescGZIP(), []int{207}
 }
 
 func (x *Hold) GetTenant() string {
@@ -15628,7 +15929,7 @@ type SetRelationship struct {
 
 func (x *SetRelationship) Reset() {
 	*x = SetRelationship{}
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15640,7 +15941,7 @@ func (x *SetRelationship) String() string {
 func (*SetRelationship) ProtoMessage() {}
 
 func (x *SetRelationship) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[206]
+	mi := &file_command_proto_msgTypes[208]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15653,7 +15954,7 @@ func (x *SetRelationship) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetRelationship.ProtoReflect.Descriptor instead.
 func (*SetRelationship) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{206}
+	return file_command_proto_rawDescGZIP(), []int{208}
 }
 
 func (x *SetRelationship) GetSubject() string {
@@ -15688,19 +15989,20 @@ type Policy struct {
 	By     *Actor                 `protobuf:"bytes,6,opt,name=by,proto3" json:"by,omitempty"`
 	AtNs   int64                  `protobuf:"varint,7,opt,name=at_ns,json=atNs,proto3" json:"at_ns,omitempty"`
 	// Of settings, while they count:
-	Second            bool         `protobuf:"varint,8,opt,name=second,proto3" json:"second,omitempty"`                                                   // two people must agree on each change
-	Without           []string     `protobuf:"bytes,9,rep,name=without,proto3" json:"without,omitempty"`                                                  // the bank's own screening lists with which nobody is compared
-	Webhooks          *Webhooks    `protobuf:"bytes,10,opt,name=webhooks,proto3" json:"webhooks,omitempty"`                                               // the tenant's, each with a secret in case that it has none of that address; absent: as they are
-	CoolingOffHours   uint32       `protobuf:"varint,11,opt,name=cooling_off_hours,json=coolingOffHours,proto3" json:"cooling_off_hours,omitempty"`       // how long a credential stays tied to its issuer; 0: the default
-	RefuseSameCreator bool         `protobuf:"varint,12,opt,name=refuse_same_creator,json=refuseSameCreator,proto3" json:"refuse_same_creator,omitempty"` // two new credentials with one creator do not count as two people
-	Connectors        []*Connector `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                           // changing them needs four eyes
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	Second             bool         `protobuf:"varint,8,opt,name=second,proto3" json:"second,omitempty"`                                                         // two people must agree on each change
+	Without            []string     `protobuf:"bytes,9,rep,name=without,proto3" json:"without,omitempty"`                                                        // the bank's own screening lists with which nobody is compared
+	Webhooks           *Webhooks    `protobuf:"bytes,10,opt,name=webhooks,proto3" json:"webhooks,omitempty"`                                                     // the tenant's, each with a secret in case that it has none of that address; absent: as they are
+	CoolingOffHours    uint32       `protobuf:"varint,11,opt,name=cooling_off_hours,json=coolingOffHours,proto3" json:"cooling_off_hours,omitempty"`             // how long a credential stays tied to its issuer; 0: the default
+	RefuseSameCreator  bool         `protobuf:"varint,12,opt,name=refuse_same_creator,json=refuseSameCreator,proto3" json:"refuse_same_creator,omitempty"`       // two new credentials with one creator do not count as two people
+	Connectors         []*Connector `protobuf:"bytes,65,rep,name=connectors,proto3" json:"connectors,omitempty"`                                                 // changing them needs four eyes
+	SecondForExactHits bool         `protobuf:"varint,240,opt,name=second_for_exact_hits,json=secondForExactHits,proto3" json:"second_for_exact_hits,omitempty"` // turning it off needs four eyes
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Policy) Reset() {
 	*x = Policy{}
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15712,7 +16014,7 @@ func (x *Policy) String() string {
 func (*Policy) ProtoMessage() {}
 
 func (x *Policy) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[207]
+	mi := &file_command_proto_msgTypes[209]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15725,7 +16027,7 @@ func (x *Policy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Policy.ProtoReflect.Descriptor instead.
 func (*Policy) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{207}
+	return file_command_proto_rawDescGZIP(), []int{209}
 }
 
 func (x *Policy) GetTenant() string {
@@ -15819,6 +16121,13 @@ func (x *Policy) GetConnectors() []*Connector {
 	return nil
 }
 
+func (x *Policy) GetSecondForExactHits() bool {
+	if x != nil {
+		return x.SecondForExactHits
+	}
+	return false
+}
+
 // Connector is what the state knows of a service that is asked about customers. The sealed settings have the rest.
 type Connector struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -15832,7 +16141,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15844,7 +16153,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[208]
+	mi := &file_command_proto_msgTypes[210]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15857,7 +16166,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{208}
+	return file_command_proto_rawDescGZIP(), []int{210}
 }
 
 func (x *Connector) GetName() string {
@@ -15899,7 +16208,7 @@ type ConnectorSecrets struct {
 
 func (x *ConnectorSecrets) Reset() {
 	*x = ConnectorSecrets{}
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15911,7 +16220,7 @@ func (x *ConnectorSecrets) String() string {
 func (*ConnectorSecrets) ProtoMessage() {}
 
 func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[209]
+	mi := &file_command_proto_msgTypes[211]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15924,7 +16233,7 @@ func (x *ConnectorSecrets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectorSecrets.ProtoReflect.Descriptor instead.
 func (*ConnectorSecrets) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{209}
+	return file_command_proto_rawDescGZIP(), []int{211}
 }
 
 func (x *ConnectorSecrets) GetName() string {
@@ -15953,7 +16262,7 @@ type ChangeConnectorSecret struct {
 
 func (x *ChangeConnectorSecret) Reset() {
 	*x = ChangeConnectorSecret{}
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -15965,7 +16274,7 @@ func (x *ChangeConnectorSecret) String() string {
 func (*ChangeConnectorSecret) ProtoMessage() {}
 
 func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[210]
+	mi := &file_command_proto_msgTypes[212]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -15978,7 +16287,7 @@ func (x *ChangeConnectorSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeConnectorSecret.ProtoReflect.Descriptor instead.
 func (*ChangeConnectorSecret) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{210}
+	return file_command_proto_rawDescGZIP(), []int{212}
 }
 
 func (x *ChangeConnectorSecret) GetName() string {
@@ -16020,7 +16329,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16032,7 +16341,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[211]
+	mi := &file_command_proto_msgTypes[213]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16045,7 +16354,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{211}
+	return file_command_proto_rawDescGZIP(), []int{213}
 }
 
 func (x *Standing) GetNumber() uint64 {
@@ -16120,13 +16429,14 @@ type Unpublished struct {
 	Withdrawn     bool                   `protobuf:"varint,4,opt,name=withdrawn,proto3" json:"withdrawn,omitempty"` // by its author
 	Replaced      bool                   `protobuf:"varint,5,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	ReplacedBy    uint64                 `protobuf:"varint,6,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"` // the version of the later change
+	Lapsed        bool                   `protobuf:"varint,240,opt,name=lapsed,proto3" json:"lapsed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Unpublished) Reset() {
 	*x = Unpublished{}
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16138,7 +16448,7 @@ func (x *Unpublished) String() string {
 func (*Unpublished) ProtoMessage() {}
 
 func (x *Unpublished) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[212]
+	mi := &file_command_proto_msgTypes[214]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16151,7 +16461,7 @@ func (x *Unpublished) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Unpublished.ProtoReflect.Descriptor instead.
 func (*Unpublished) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{212}
+	return file_command_proto_rawDescGZIP(), []int{214}
 }
 
 func (x *Unpublished) GetChange() uint64 {
@@ -16196,6 +16506,13 @@ func (x *Unpublished) GetReplacedBy() uint64 {
 	return 0
 }
 
+func (x *Unpublished) GetLapsed() bool {
+	if x != nil {
+		return x.Lapsed
+	}
+	return false
+}
+
 // Proposal of a change that waits for a second person.
 type Proposal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -16210,7 +16527,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16222,7 +16539,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[213]
+	mi := &file_command_proto_msgTypes[215]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16235,7 +16552,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{213}
+	return file_command_proto_rawDescGZIP(), []int{215}
 }
 
 func (x *Proposal) GetChange() uint64 {
@@ -16287,7 +16604,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16299,7 +16616,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[214]
+	mi := &file_command_proto_msgTypes[216]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16312,7 +16629,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{214}
+	return file_command_proto_rawDescGZIP(), []int{216}
 }
 
 func (x *Quota) GetTenant() string {
@@ -16363,7 +16680,7 @@ type Usage struct {
 
 func (x *Usage) Reset() {
 	*x = Usage{}
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16375,7 +16692,7 @@ func (x *Usage) String() string {
 func (*Usage) ProtoMessage() {}
 
 func (x *Usage) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[215]
+	mi := &file_command_proto_msgTypes[217]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16388,7 +16705,7 @@ func (x *Usage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Usage.ProtoReflect.Descriptor instead.
 func (*Usage) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{215}
+	return file_command_proto_rawDescGZIP(), []int{217}
 }
 
 func (x *Usage) GetBytes() uint64 {
@@ -16439,7 +16756,7 @@ type List struct {
 
 func (x *List) Reset() {
 	*x = List{}
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16451,7 +16768,7 @@ func (x *List) String() string {
 func (*List) ProtoMessage() {}
 
 func (x *List) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[216]
+	mi := &file_command_proto_msgTypes[218]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16464,7 +16781,7 @@ func (x *List) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use List.ProtoReflect.Descriptor instead.
 func (*List) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{216}
+	return file_command_proto_rawDescGZIP(), []int{218}
 }
 
 func (x *List) GetTenant() string {
@@ -16555,7 +16872,7 @@ type ListContent struct {
 
 func (x *ListContent) Reset() {
 	*x = ListContent{}
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16567,7 +16884,7 @@ func (x *ListContent) String() string {
 func (*ListContent) ProtoMessage() {}
 
 func (x *ListContent) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[217]
+	mi := &file_command_proto_msgTypes[219]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16580,7 +16897,7 @@ func (x *ListContent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListContent.ProtoReflect.Descriptor instead.
 func (*ListContent) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{217}
+	return file_command_proto_rawDescGZIP(), []int{219}
 }
 
 func (x *ListContent) GetSum() []byte {
@@ -16608,7 +16925,7 @@ type ListLoss struct {
 
 func (x *ListLoss) Reset() {
 	*x = ListLoss{}
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16620,7 +16937,7 @@ func (x *ListLoss) String() string {
 func (*ListLoss) ProtoMessage() {}
 
 func (x *ListLoss) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[218]
+	mi := &file_command_proto_msgTypes[220]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16633,7 +16950,7 @@ func (x *ListLoss) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListLoss.ProtoReflect.Descriptor instead.
 func (*ListLoss) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{218}
+	return file_command_proto_rawDescGZIP(), []int{220}
 }
 
 func (x *ListLoss) GetEntries() uint64 {
@@ -16667,7 +16984,7 @@ type Repeat struct {
 
 func (x *Repeat) Reset() {
 	*x = Repeat{}
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16679,7 +16996,7 @@ func (x *Repeat) String() string {
 func (*Repeat) ProtoMessage() {}
 
 func (x *Repeat) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[219]
+	mi := &file_command_proto_msgTypes[221]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16692,7 +17009,7 @@ func (x *Repeat) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Repeat.ProtoReflect.Descriptor instead.
 func (*Repeat) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{219}
+	return file_command_proto_rawDescGZIP(), []int{221}
 }
 
 func (x *Repeat) GetVersion() string {
@@ -16769,7 +17086,7 @@ type Raised struct {
 
 func (x *Raised) Reset() {
 	*x = Raised{}
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16781,7 +17098,7 @@ func (x *Raised) String() string {
 func (*Raised) ProtoMessage() {}
 
 func (x *Raised) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[220]
+	mi := &file_command_proto_msgTypes[222]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16794,7 +17111,7 @@ func (x *Raised) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Raised.ProtoReflect.Descriptor instead.
 func (*Raised) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{220}
+	return file_command_proto_rawDescGZIP(), []int{222}
 }
 
 func (x *Raised) GetSession() string {
@@ -16870,7 +17187,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16882,7 +17199,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[221]
+	mi := &file_command_proto_msgTypes[223]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16895,7 +17212,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{221}
+	return file_command_proto_rawDescGZIP(), []int{223}
 }
 
 func (x *Identity) GetSealed() []byte {
@@ -16937,7 +17254,7 @@ type ListVersion struct {
 
 func (x *ListVersion) Reset() {
 	*x = ListVersion{}
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -16949,7 +17266,7 @@ func (x *ListVersion) String() string {
 func (*ListVersion) ProtoMessage() {}
 
 func (x *ListVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[222]
+	mi := &file_command_proto_msgTypes[224]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -16962,7 +17279,7 @@ func (x *ListVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListVersion.ProtoReflect.Descriptor instead.
 func (*ListVersion) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{222}
+	return file_command_proto_rawDescGZIP(), []int{224}
 }
 
 func (x *ListVersion) GetId() string {
@@ -17138,7 +17455,7 @@ type ListFile struct {
 
 func (x *ListFile) Reset() {
 	*x = ListFile{}
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17150,7 +17467,7 @@ func (x *ListFile) String() string {
 func (*ListFile) ProtoMessage() {}
 
 func (x *ListFile) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[223]
+	mi := &file_command_proto_msgTypes[225]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17163,7 +17480,7 @@ func (x *ListFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListFile.ProtoReflect.Descriptor instead.
 func (*ListFile) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{223}
+	return file_command_proto_rawDescGZIP(), []int{225}
 }
 
 func (x *ListFile) GetName() string {
@@ -17207,13 +17524,14 @@ type Judgement struct {
 	AcceptedIn    string    `protobuf:"bytes,42,opt,name=accepted_in,json=acceptedIn,proto3" json:"accepted_in,omitempty"` // the session in whose case two people accepted this true match, or confirmed this false positive
 	Reversal      *Proposal `protobuf:"bytes,43,opt,name=reversal,proto3" json:"reversal,omitempty"`                       // somebody holds this true match to be false, and a second person must agree
 	Pep           bool      `protobuf:"varint,5,opt,name=pep,proto3" json:"pep,omitempty"`                                 // the entry is politically exposed, whatever its category
+	Second        bool      `protobuf:"varint,240,opt,name=second,proto3" json:"second,omitempty"`                         // of a false positive: it clears the person only once two people have approved
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Judgement) Reset() {
 	*x = Judgement{}
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -17225,7 +17543,7 @@ func (x *Judgement) String() string {
 func (*Judgement) ProtoMessage() {}
 
 func (x *Judgement) ProtoReflect() protoreflect.Message {
-	mi := &file_command_proto_msgTypes[224]
+	mi := &file_command_proto_msgTypes[226]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -17238,7 +17556,7 @@ func (x *Judgement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Judgement.ProtoReflect.Descriptor instead.
 func (*Judgement) Descriptor() ([]byte, []int) {
-	return file_command_proto_rawDescGZIP(), []int{224}
+	return file_command_proto_rawDescGZIP(), []int{226}
 }
 
 func (x *Judgement) GetSum() []byte {
@@ -17300,6 +17618,13 @@ func (x *Judgement) GetReversal() *Proposal {
 func (x *Judgement) GetPep() bool {
 	if x != nil {
 		return x.Pep
+	}
+	return false
+}
+
+func (x *Judgement) GetSecond() bool {
+	if x != nil {
+		return x.Second
 	}
 	return false
 }
@@ -17463,10 +17788,15 @@ const file_command_proto_rawDesc = "" +
 	"checkpoint\x12\x12\n" +
 	"\x04keys\x18\x03 \x03(\tR\x04keys\"A\n" +
 	"\fCreateClient\x121\n" +
-	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\";\n" +
+	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\"\xaf\x01\n" +
 	"\tSetBranch\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\x12\x16\n" +
-	"\x06branch\x18\x02 \x01(\tR\x06branch\"&\n" +
+	"\x06branch\x18\x02 \x01(\tR\x06branch\x12\"\n" +
+	"\n" +
+	"own_branch\x18\x03 \x01(\bH\x00R\townBranch\x88\x01\x01\x12+\n" +
+	"\x0fmin_api_version\x18\x04 \x01(\rH\x01R\rminApiVersion\x88\x01\x01B\r\n" +
+	"\v_own_branchB\x12\n" +
+	"\x10_min_api_version\"&\n" +
 	"\fRevokeClient\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\tR\x06client\"Z\n" +
 	"\x0fRotateClientKey\x12\x16\n" +
@@ -17519,7 +17849,7 @@ const file_command_proto_rawDesc = "" +
 	"score_bins\x18\x04 \x03(\v2-.gatehouse.command.Observation.ScoreBinsEntryR\tscoreBins\x1a<\n" +
 	"\x0eScoreBinsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\x89\a\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"\xac\a\n" +
 	"\bComplete\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x18\n" +
@@ -17544,7 +17874,9 @@ const file_command_proto_rawDesc = "" +
 	"\bdelisted\x18) \x03(\v2\x1b.gatehouse.command.EntryRefR\bdelisted\x12'\n" +
 	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\x12&\n" +
 	"\x0ediscard_frames\x18\x8c\x01 \x01(\bR\rdiscardFrames\x12&\n" +
-	"\x0ediscard_selfie\x18\x8d\x01 \x01(\bR\rdiscardSelfie\"&\n" +
+	"\x0ediscard_selfie\x18\x8d\x01 \x01(\bR\rdiscardSelfie\x12!\n" +
+	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
+	"sameFaceAs\"&\n" +
 	"\bScreened\x12\x1a\n" +
 	"\bversions\x18\x01 \x03(\tR\bversions\"\xae\x02\n" +
 	"\x06Return\x12\x18\n" +
@@ -17697,13 +18029,14 @@ const file_command_proto_rawDesc = "" +
 	"\x04node\x18\x03 \x01(\tR\x04node\"B\n" +
 	"\n" +
 	"AddWebhook\x124\n" +
-	"\awebhook\x18\x01 \x01(\v2\x1a.gatehouse.command.WebhookR\awebhook\"}\n" +
+	"\awebhook\x18\x01 \x01(\v2\x1a.gatehouse.command.WebhookR\awebhook\"\x94\x01\n" +
 	"\rChangeWebhook\x12\x18\n" +
 	"\awebhook\x18\x01 \x01(\tR\awebhook\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x14\n" +
 	"\x05types\x18\x03 \x03(\tR\x05types\x12\x16\n" +
 	"\x06secret\x18\x04 \x01(\fR\x06secret\x12\x12\n" +
-	"\x04drop\x18\x05 \x01(\bR\x04drop\")\n" +
+	"\x04drop\x18\x05 \x01(\bR\x04drop\x12\x15\n" +
+	"\x05kinds\x18\xf0\x01 \x03(\tR\x05kinds\")\n" +
 	"\rRemoveWebhook\x12\x18\n" +
 	"\awebhook\x18\x01 \x01(\tR\awebhook\"E\n" +
 	"\rSettleNotices\x124\n" +
@@ -17870,7 +18203,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06before\x18\x04 \x01(\tR\x06before\" \n" +
 	"\n" +
 	"RemoveList\x12\x12\n" +
-	"\x04list\x18\x01 \x01(\tR\x04list\"\xbe\x02\n" +
+	"\x04list\x18\x01 \x01(\tR\x04list\"\xd5\x02\n" +
 	"\x0fScreeningRecord\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\tR\x05entry\x12\x10\n" +
@@ -17885,12 +18218,14 @@ const file_command_proto_rawDesc = "" +
 	" \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
 	"\x05at_ns\x18\v \x01(\x03R\x04atNs\x12\x14\n" +
 	"\x05index\x18\f \x01(\x04R\x05index\x12\x12\n" +
-	"\x04note\x18\r \x01(\fR\x04note\"\x8f\x01\n" +
+	"\x04note\x18\r \x01(\fR\x04note\x12\x15\n" +
+	"\x05exact\x18\xf0\x01 \x01(\bR\x05exact\"\xad\x01\n" +
 	"\tJudgeHits\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04same\x18\x02 \x01(\bR\x04same\x126\n" +
 	"\x04hits\x18\x03 \x03(\v2\".gatehouse.command.ScreeningRecordR\x04hits\x12\x1c\n" +
-	"\trationale\x18\x04 \x01(\fR\trationale\"4\n" +
+	"\trationale\x18\x04 \x01(\fR\trationale\x12\x1c\n" +
+	"\tsame_face\x18\xf0\x01 \x03(\tR\bsameFace\"4\n" +
 	"\bEntryRef\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\tR\x05entry\"\x8a\x01\n" +
@@ -18045,7 +18380,7 @@ const file_command_proto_rawDesc = "" +
 	"\ftoken_issuer\x18\xc8\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\vtokenIssuer\x12I\n" +
 	"\x13token_issuer_set_by\x18\xc9\x01 \x03(\v2\x19.gatehouse.command.IssuerR\x10tokenIssuerSetBy\x125\n" +
 	"\x05trust\x18j \x01(\v2\x1f.gatehouse.command.TrustVersionR\x05trust\x12D\n" +
-	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\xcc\x03\n" +
+	"\rtrust_waiting\x18k \x01(\v2\x1f.gatehouse.command.TrustVersionR\ftrustWaiting\"\x95\x04\n" +
 	"\x06Client\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x12\n" +
@@ -18064,7 +18399,10 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"revoked_ns\x18\b \x01(\x03R\trevokedNs\x12\x16\n" +
 	"\x06branch\x18W \x01(\tR\x06branch\x121\n" +
-	"\x06issuer\x18\t \x01(\v2\x19.gatehouse.command.IssuerR\x06issuer\"-\n" +
+	"\x06issuer\x18\t \x01(\v2\x19.gatehouse.command.IssuerR\x06issuer\x12\x1e\n" +
+	"\n" +
+	"own_branch\x18\xf0\x01 \x01(\bR\townBranch\x12'\n" +
+	"\x0fmin_api_version\x18\xf1\x01 \x01(\rR\rminApiVersion\"-\n" +
 	"\x06Issuer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x13\n" +
 	"\x05at_ns\x18\x02 \x01(\x03R\x04atNs\"\xb6\x03\n" +
@@ -18393,7 +18731,7 @@ const file_command_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
 	"\x04zone\x18\x02 \x01(\tR\x04zone\x12\x12\n" +
 	"\x04site\x18\x03 \x01(\tR\x04site\x12\x18\n" +
-	"\acountry\x18\x04 \x01(\tR\acountry\"\xaf\x02\n" +
+	"\acountry\x18\x04 \x01(\tR\acountry\"\xea\x02\n" +
 	"\aWebhook\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x10\n" +
@@ -18409,7 +18747,9 @@ const file_command_proto_rawDesc = "" +
 	"\x06before\x18\n" +
 	" \x03(\tR\x06before\x12\x1d\n" +
 	"\n" +
-	"off_before\x18\v \x01(\bR\toffBefore\"8\n" +
+	"off_before\x18\v \x01(\bR\toffBefore\x12\x15\n" +
+	"\x05kinds\x18\xf0\x01 \x03(\tR\x05kinds\x12\"\n" +
+	"\fkinds_before\x18\xf1\x01 \x03(\tR\vkindsBefore\"8\n" +
 	"\bWebhooks\x12,\n" +
 	"\x03all\x18\x01 \x03(\v2\x1a.gatehouse.command.WebhookR\x03all\"?\n" +
 	"\x06Secret\x12\x16\n" +
@@ -18445,7 +18785,7 @@ const file_command_proto_rawDesc = "" +
 	"\bpriority\x18\x01 \x01(\rR\bpriority\x12\x1b\n" +
 	"\twithin_ns\x18\x02 \x01(\x03R\bwithinNs\x12\x12\n" +
 	"\x04desk\x18\x03 \x01(\tR\x04desk\x12\x16\n" +
-	"\x06second\x18\x04 \x01(\bR\x06second\"\xcb\x04\n" +
+	"\x06second\x18\x04 \x01(\bR\x06second\"\xee\x04\n" +
 	"\x04Case\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x18\n" +
@@ -18465,7 +18805,9 @@ const file_command_proto_rawDesc = "" +
 	"\afollows\x18- \x01(\tR\afollows\x12\x1a\n" +
 	"\bseparate\x18. \x01(\bR\bseparate\x12\x1a\n" +
 	"\bassignee\x18F \x01(\tR\bassignee\x123\n" +
-	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\"\xe9\x02\n" +
+	"\bcomments\x18G \x03(\v2\x17.gatehouse.command.StepR\bcomments\x12!\n" +
+	"\fsame_face_as\x18\xf0\x01 \x01(\tR\n" +
+	"sameFaceAs\"\xe9\x02\n" +
 	"\x04Step\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\tR\x06action\x12(\n" +
 	"\x02by\x18\x02 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
@@ -18483,7 +18825,7 @@ const file_command_proto_rawDesc = "" +
 	"\x05index\x18) \x01(\x04R\x05index\".\n" +
 	"\x04Desk\x12\x12\n" +
 	"\x04open\x18\x01 \x01(\x04R\x04open\x12\x12\n" +
-	"\x04late\x18\x02 \x01(\x04R\x04late\"\x8e\x03\n" +
+	"\x04late\x18\x02 \x01(\x04R\x04late\"\x8a\x04\n" +
 	"\x04User\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06tenant\x18\x02 \x01(\tR\x06tenant\x12\x14\n" +
@@ -18502,14 +18844,20 @@ const file_command_proto_rawDesc = "" +
 	"\vdisabled_ns\x18\f \x01(\x03R\n" +
 	"disabledNs\x12\x1a\n" +
 	"\brevision\x18\r \x01(\x04R\brevision\x123\n" +
-	"\aissuers\x18\x0e \x03(\v2\x19.gatehouse.command.IssuerR\aissuers\"\x89\x01\n" +
+	"\aissuers\x18\x0e \x03(\v2\x19.gatehouse.command.IssuerR\aissuers\x12\x17\n" +
+	"\x06branch\x18\xf0\x01 \x01(\tR\x06branch\x12\x1e\n" +
+	"\n" +
+	"own_branch\x18\xf1\x01 \x01(\bR\townBranch\x12\x1c\n" +
+	"\tlapsed_ns\x18\xf2\x01 \x01(\x03R\blapsedNs\x12#\n" +
+	"\rsigned_out_ns\x18\xf3\x01 \x01(\x03R\vsignedOutNs\"\xb5\x01\n" +
 	"\x05Login\x12\x14\n" +
 	"\x05authn\x18\x01 \x01(\tR\x05authn\x12\x1d\n" +
 	"\n" +
 	"created_ns\x18\x02 \x01(\x03R\tcreatedNs\x12\x17\n" +
 	"\aseen_ns\x18\x03 \x01(\x03R\x06seenNs\x12\x1b\n" +
 	"\tstrong_ns\x18\x04 \x01(\x03R\bstrongNs\x12\x15\n" +
-	"\x06due_ns\x18\x05 \x01(\x03R\x05dueNs\"\xd7\x02\n" +
+	"\x06due_ns\x18\x05 \x01(\x03R\x05dueNs\x12*\n" +
+	"\x10provider_session\x18\xf0\x01 \x01(\fR\x0fproviderSession\"\xd7\x02\n" +
 	"\bProvider\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
@@ -18529,7 +18877,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0eSetTokenIssuer\x126\n" +
 	"\x06issuer\x18\x01 \x01(\v2\x1e.gatehouse.command.TokenIssuerR\x06issuer\"E\n" +
 	"\x10EnrolTokenClient\x121\n" +
-	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\"\x92\x02\n" +
+	"\x06client\x18\x01 \x01(\v2\x19.gatehouse.command.ClientR\x06client\"\xb2\x02\n" +
 	"\vTokenIssuer\x12\x16\n" +
 	"\x06issuer\x18\x01 \x01(\tR\x06issuer\x12\x1a\n" +
 	"\baudience\x18\x02 \x01(\tR\baudience\x12\x19\n" +
@@ -18541,7 +18889,9 @@ const file_command_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\b \x01(\tR\tcreatedBy\x12\x1d\n" +
 	"\n" +
-	"created_ns\x18\t \x01(\x03R\tcreatedNs\"/\n" +
+	"created_ns\x18\t \x01(\x03R\tcreatedNs\x12\x1e\n" +
+	"\n" +
+	"claimed_ns\x18\xf0\x01 \x01(\x03R\tclaimedNs\"/\n" +
 	"\x05Group\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\"\x8d\x01\n" +
@@ -18614,7 +18964,21 @@ const file_command_proto_rawDesc = "" +
 	"\x06backup\x18\x01 \x01(\v2\x19.gatehouse.command.BackupR\x06backup\x12\x16\n" +
 	"\x06second\x18\x02 \x01(\bR\x06second\x12\x18\n" +
 	"\adisable\x18\x03 \x01(\bR\adisable\x12\x17\n" +
-	"\asame_as\x18\x04 \x01(\tR\x06sameAs\"\xc5\x01\n" +
+	"\asame_as\x18\x04 \x01(\tR\x06sameAs\"w\n" +
+	"\fPermitBackup\x12=\n" +
+	"\bproposal\x18\x01 \x01(\v2!.gatehouse.command.BackupProposalR\bproposal\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +
+	"\aapprove\x18\x03 \x01(\bR\aapprove\"\xf6\x01\n" +
+	"\x0eBackupProposal\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06target\x18\x02 \x01(\tR\x06target\x12\x12\n" +
+	"\x04keys\x18\x03 \x01(\tR\x04keys\x12\x12\n" +
+	"\x04home\x18\x04 \x01(\tR\x04home\x12(\n" +
+	"\x02by\x18\x05 \x01(\v2\x18.gatehouse.command.ActorR\x02by\x12\x13\n" +
+	"\x05at_ns\x18\x06 \x01(\x03R\x04atNs\x129\n" +
+	"\vapproved_by\x18\a \x01(\v2\x18.gatehouse.command.ActorR\n" +
+	"approvedBy\x12\x1a\n" +
+	"\breceiver\x18\b \x01(\fR\breceiver\"\xc5\x01\n" +
 	"\x06Backup\x12\x16\n" +
 	"\x06target\x18\x01 \x01(\tR\x06target\x12\x12\n" +
 	"\x04keys\x18\x02 \x01(\tR\x04keys\x12\x10\n" +
@@ -18665,7 +19029,7 @@ const file_command_proto_rawDesc = "" +
 	"\x0fSetRelationship\x12\x18\n" +
 	"\asubject\x18\x01 \x01(\tR\asubject\x12\"\n" +
 	"\frelationship\x18\x02 \x01(\tR\frelationship\x12\x19\n" +
-	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xba\x03\n" +
+	"\bsince_ns\x18\x03 \x01(\x03R\asinceNs\"\xee\x03\n" +
 	"\x06Policy\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x16\n" +
@@ -18682,7 +19046,8 @@ const file_command_proto_rawDesc = "" +
 	"\x13refuse_same_creator\x18\f \x01(\bR\x11refuseSameCreator\x12<\n" +
 	"\n" +
 	"connectors\x18A \x03(\v2\x1c.gatehouse.command.ConnectorR\n" +
-	"connectors\"d\n" +
+	"connectors\x122\n" +
+	"\x15second_for_exact_hits\x18\xf0\x01 \x01(\bR\x12secondForExactHits\"d\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x17\n" +
@@ -18704,7 +19069,7 @@ const file_command_proto_rawDesc = "" +
 	"\bapproved\x18\x06 \x01(\v2\x18.gatehouse.command.ActorR\bapproved\x125\n" +
 	"\awaiting\x18\a \x01(\v2\x1b.gatehouse.command.ProposalR\awaiting\x12\x1a\n" +
 	"\brevision\x18\b \x01(\x04R\brevision\x12@\n" +
-	"\vunpublished\x18b \x03(\v2\x1e.gatehouse.command.UnpublishedR\vunpublished\"\xb4\x01\n" +
+	"\vunpublished\x18b \x03(\v2\x1e.gatehouse.command.UnpublishedR\vunpublished\"\xcd\x01\n" +
 	"\vUnpublished\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\x04R\x06change\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x1a\n" +
@@ -18712,7 +19077,8 @@ const file_command_proto_rawDesc = "" +
 	"\twithdrawn\x18\x04 \x01(\bR\twithdrawn\x12\x1a\n" +
 	"\breplaced\x18\x05 \x01(\bR\breplaced\x12\x1f\n" +
 	"\vreplaced_by\x18\x06 \x01(\x04R\n" +
-	"replacedBy\"\x8d\x01\n" +
+	"replacedBy\x12\x17\n" +
+	"\x06lapsed\x18\xf0\x01 \x01(\bR\x06lapsed\"\x8d\x01\n" +
 	"\bProposal\x12\x16\n" +
 	"\x06change\x18\x01 \x01(\x04R\x06change\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x04R\x06number\x12\x12\n" +
@@ -18805,7 +19171,7 @@ const file_command_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04blob\x18\x02 \x01(\tR\x04blob\x12\x16\n" +
 	"\x06stored\x18\x03 \x01(\x03R\x06stored\x12\x12\n" +
-	"\x04size\x18\x04 \x01(\x03R\x04size\"\x8e\x02\n" +
+	"\x04size\x18\x04 \x01(\x03R\x04size\"\xa7\x02\n" +
 	"\tJudgement\x12\x10\n" +
 	"\x03sum\x18\x01 \x01(\fR\x03sum\x12\x12\n" +
 	"\x04same\x18\x02 \x01(\bR\x04same\x12(\n" +
@@ -18816,7 +19182,8 @@ const file_command_proto_rawDesc = "" +
 	"\vaccepted_in\x18* \x01(\tR\n" +
 	"acceptedIn\x127\n" +
 	"\breversal\x18+ \x01(\v2\x1b.gatehouse.command.ProposalR\breversal\x12\x10\n" +
-	"\x03pep\x18\x05 \x01(\bR\x03pep*\xd3#\n" +
+	"\x03pep\x18\x05 \x01(\bR\x03pep\x12\x17\n" +
+	"\x06second\x18\xf0\x01 \x01(\bR\x06second*\x81$\n" +
 	"\x04Type\x12\b\n" +
 	"\x04NONE\x10\x00\x12\x18\n" +
 	"\x05FOUND\x10\x01\x1a\r\x88\xb5\x18\x01\x92\xb5\x18\x05Found\x12\x18\n" +
@@ -18958,7 +19325,8 @@ const file_command_proto_rawDesc = "" +
 	"\x10SET_TOKEN_ISSUER\x10\xe6\x01\x1a\x16\x88\xb5\x18\x05\x92\xb5\x18\x0eSetTokenIssuer\x121\n" +
 	"\x12ENROL_TOKEN_CLIENT\x10\xe7\x01\x1a\x18\x88\xb5\x18\x05\x92\xb5\x18\x10EnrolTokenClient\x12$\n" +
 	"\vASSIGN_CASE\x10\x8c\x01\x1a\x12\x88\xb5\x18\x05\x92\xb5\x18\n" +
-	"AssignCase\x12 \n" +
+	"AssignCase\x12,\n" +
+	"\rPERMIT_BACKUP\x10\xf0\x01\x1a\x18\x88\xb5\x18\x06\x92\xb5\x18\fPermitBackup\x98\xb5\x18\x01\x12 \n" +
 	"\tNOTE_CASE\x10\x8d\x01\x1a\x10\x88\xb5\x18\x05\x92\xb5\x18\bNoteCase:9\n" +
 	"\x05since\x12!.google.protobuf.EnumValueOptions\x18ц\x03 \x01(\rR\x05since:=\n" +
 	"\apayload\x12!.google.protobuf.EnumValueOptions\x18҆\x03 \x01(\tR\apayload:=\n" +
@@ -18977,7 +19345,7 @@ func file_command_proto_rawDescGZIP() []byte {
 }
 
 var file_command_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 230)
+var file_command_proto_msgTypes = make([]protoimpl.MessageInfo, 232)
 var file_command_proto_goTypes = []any{
 	(Type)(0),                             // 0: gatehouse.command.Type
 	(*Command)(nil),                       // 1: gatehouse.command.Command
@@ -19177,48 +19545,50 @@ var file_command_proto_goTypes = []any{
 	(*RemoveStandby)(nil),                 // 195: gatehouse.command.RemoveStandby
 	(*Fence)(nil),                         // 196: gatehouse.command.Fence
 	(*SetBackup)(nil),                     // 197: gatehouse.command.SetBackup
-	(*Backup)(nil),                        // 198: gatehouse.command.Backup
-	(*RetiredBackup)(nil),                 // 199: gatehouse.command.RetiredBackup
-	(*RetiredBackups)(nil),                // 200: gatehouse.command.RetiredBackups
-	(*Periods)(nil),                       // 201: gatehouse.command.Periods
-	(*SetRetention)(nil),                  // 202: gatehouse.command.SetRetention
-	(*Retention)(nil),                     // 203: gatehouse.command.Retention
-	(*SetHold)(nil),                       // 204: gatehouse.command.SetHold
-	(*ClearHold)(nil),                     // 205: gatehouse.command.ClearHold
-	(*Hold)(nil),                          // 206: gatehouse.command.Hold
-	(*SetRelationship)(nil),               // 207: gatehouse.command.SetRelationship
-	(*Policy)(nil),                        // 208: gatehouse.command.Policy
-	(*Connector)(nil),                     // 209: gatehouse.command.Connector
-	(*ConnectorSecrets)(nil),              // 210: gatehouse.command.ConnectorSecrets
-	(*ChangeConnectorSecret)(nil),         // 211: gatehouse.command.ChangeConnectorSecret
-	(*Standing)(nil),                      // 212: gatehouse.command.Standing
-	(*Unpublished)(nil),                   // 213: gatehouse.command.Unpublished
-	(*Proposal)(nil),                      // 214: gatehouse.command.Proposal
-	(*Quota)(nil),                         // 215: gatehouse.command.Quota
-	(*Usage)(nil),                         // 216: gatehouse.command.Usage
-	(*List)(nil),                          // 217: gatehouse.command.List
-	(*ListContent)(nil),                   // 218: gatehouse.command.ListContent
-	(*ListLoss)(nil),                      // 219: gatehouse.command.ListLoss
-	(*Repeat)(nil),                        // 220: gatehouse.command.Repeat
-	(*Raised)(nil),                        // 221: gatehouse.command.Raised
-	(*Identity)(nil),                      // 222: gatehouse.command.Identity
-	(*ListVersion)(nil),                   // 223: gatehouse.command.ListVersion
-	(*ListFile)(nil),                      // 224: gatehouse.command.ListFile
-	(*Judgement)(nil),                     // 225: gatehouse.command.Judgement
-	nil,                                   // 226: gatehouse.command.Event.CommitmentsEntry
-	nil,                                   // 227: gatehouse.command.Event.FactsEntry
-	nil,                                   // 228: gatehouse.command.Observation.ScoreBinsEntry
-	nil,                                   // 229: gatehouse.command.Return.RetakesEntry
-	nil,                                   // 230: gatehouse.command.RetakeCase.RetakesEntry
-	(*descriptorpb.EnumValueOptions)(nil), // 231: google.protobuf.EnumValueOptions
+	(*PermitBackup)(nil),                  // 198: gatehouse.command.PermitBackup
+	(*BackupProposal)(nil),                // 199: gatehouse.command.BackupProposal
+	(*Backup)(nil),                        // 200: gatehouse.command.Backup
+	(*RetiredBackup)(nil),                 // 201: gatehouse.command.RetiredBackup
+	(*RetiredBackups)(nil),                // 202: gatehouse.command.RetiredBackups
+	(*Periods)(nil),                       // 203: gatehouse.command.Periods
+	(*SetRetention)(nil),                  // 204: gatehouse.command.SetRetention
+	(*Retention)(nil),                     // 205: gatehouse.command.Retention
+	(*SetHold)(nil),                       // 206: gatehouse.command.SetHold
+	(*ClearHold)(nil),                     // 207: gatehouse.command.ClearHold
+	(*Hold)(nil),                          // 208: gatehouse.command.Hold
+	(*SetRelationship)(nil),               // 209: gatehouse.command.SetRelationship
+	(*Policy)(nil),                        // 210: gatehouse.command.Policy
+	(*Connector)(nil),                     // 211: gatehouse.command.Connector
+	(*ConnectorSecrets)(nil),              // 212: gatehouse.command.ConnectorSecrets
+	(*ChangeConnectorSecret)(nil),         // 213: gatehouse.command.ChangeConnectorSecret
+	(*Standing)(nil),                      // 214: gatehouse.command.Standing
+	(*Unpublished)(nil),                   // 215: gatehouse.command.Unpublished
+	(*Proposal)(nil),                      // 216: gatehouse.command.Proposal
+	(*Quota)(nil),                         // 217: gatehouse.command.Quota
+	(*Usage)(nil),                         // 218: gatehouse.command.Usage
+	(*List)(nil),                          // 219: gatehouse.command.List
+	(*ListContent)(nil),                   // 220: gatehouse.command.ListContent
+	(*ListLoss)(nil),                      // 221: gatehouse.command.ListLoss
+	(*Repeat)(nil),                        // 222: gatehouse.command.Repeat
+	(*Raised)(nil),                        // 223: gatehouse.command.Raised
+	(*Identity)(nil),                      // 224: gatehouse.command.Identity
+	(*ListVersion)(nil),                   // 225: gatehouse.command.ListVersion
+	(*ListFile)(nil),                      // 226: gatehouse.command.ListFile
+	(*Judgement)(nil),                     // 227: gatehouse.command.Judgement
+	nil,                                   // 228: gatehouse.command.Event.CommitmentsEntry
+	nil,                                   // 229: gatehouse.command.Event.FactsEntry
+	nil,                                   // 230: gatehouse.command.Observation.ScoreBinsEntry
+	nil,                                   // 231: gatehouse.command.Return.RetakesEntry
+	nil,                                   // 232: gatehouse.command.RetakeCase.RetakesEntry
+	(*descriptorpb.EnumValueOptions)(nil), // 233: google.protobuf.EnumValueOptions
 }
 var file_command_proto_depIdxs = []int32{
 	0,   // 0: gatehouse.command.Command.type:type_name -> gatehouse.command.Type
 	2,   // 1: gatehouse.command.Command.actor:type_name -> gatehouse.command.Actor
 	3,   // 2: gatehouse.command.Command.idempotency:type_name -> gatehouse.command.Idempotency
 	4,   // 3: gatehouse.command.Command.events:type_name -> gatehouse.command.Event
-	226, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
-	227, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
+	228, // 4: gatehouse.command.Event.commitments:type_name -> gatehouse.command.Event.CommitmentsEntry
+	229, // 5: gatehouse.command.Event.facts:type_name -> gatehouse.command.Event.FactsEntry
 	149, // 6: gatehouse.command.Found.pack:type_name -> gatehouse.command.ModelPack
 	126, // 7: gatehouse.command.Setup.tenant:type_name -> gatehouse.command.Tenant
 	127, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
@@ -19234,7 +19604,7 @@ var file_command_proto_depIdxs = []int32{
 	140, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
 	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
 	140, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	228, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	230, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
 	141, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
 	142, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
 	173, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
@@ -19242,14 +19612,14 @@ var file_command_proto_depIdxs = []int32{
 	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
 	99,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
 	101, // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	229, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	231, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
 	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
 	167, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
 	101, // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
 	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
 	173, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
 	99,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	230, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	232, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
 	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
 	159, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
 	129, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
@@ -19267,8 +19637,8 @@ var file_command_proto_depIdxs = []int32{
 	178, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
 	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
 	179, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	208, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	215, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	210, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	217, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
 	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
 	129, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
 	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
@@ -19283,26 +19653,26 @@ var file_command_proto_depIdxs = []int32{
 	91,  // 67: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
 	2,   // 68: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
 	2,   // 69: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	223, // 70: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	225, // 70: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
 	129, // 71: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	219, // 72: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	221, // 72: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
 	2,   // 73: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
 	99,  // 74: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	225, // 75: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	221, // 76: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	221, // 77: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	227, // 75: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	223, // 76: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	223, // 77: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
 	173, // 78: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
 	105, // 79: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
 	106, // 80: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
 	105, // 81: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	221, // 82: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	223, // 82: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
 	32,  // 83: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
 	173, // 84: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
 	110, // 85: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
 	32,  // 86: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
 	173, // 87: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
 	129, // 88: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	221, // 89: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	223, // 89: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
 	130, // 90: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
 	114, // 91: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
 	120, // 92: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
@@ -19310,7 +19680,7 @@ var file_command_proto_depIdxs = []int32{
 	160, // 94: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
 	14,  // 95: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
 	82,  // 96: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	210, // 97: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	212, // 97: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
 	94,  // 98: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
 	89,  // 99: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
 	92,  // 100: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
@@ -19364,46 +19734,49 @@ var file_command_proto_depIdxs = []int32{
 	187, // 148: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
 	186, // 149: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
 	192, // 150: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	198, // 151: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	199, // 152: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	201, // 153: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	201, // 154: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	201, // 155: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 156: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 157: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	206, // 158: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 159: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 160: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	169, // 161: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	209, // 162: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	170, // 163: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 164: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 165: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	214, // 166: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	213, // 167: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 168: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	223, // 169: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	223, // 170: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	223, // 171: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	220, // 172: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	219, // 173: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	214, // 174: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	218, // 175: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	173, // 176: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	224, // 177: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 178: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 179: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	219, // 180: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 181: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	214, // 182: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	231, // 183: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	231, // 184: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	231, // 185: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	186, // [186:186] is the sub-list for method output_type
-	186, // [186:186] is the sub-list for method input_type
-	186, // [186:186] is the sub-list for extension type_name
-	183, // [183:186] is the sub-list for extension extendee
-	0,   // [0:183] is the sub-list for field type_name
+	200, // 151: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	199, // 152: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	2,   // 153: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 154: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	201, // 155: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	203, // 156: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	203, // 157: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	203, // 158: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 159: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 160: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	208, // 161: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 162: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 163: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	169, // 164: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	211, // 165: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	170, // 166: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 167: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 168: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	216, // 169: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	215, // 170: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 171: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	225, // 172: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	225, // 173: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	225, // 174: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	222, // 175: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	221, // 176: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	216, // 177: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	220, // 178: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	173, // 179: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	226, // 180: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 181: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 182: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	221, // 183: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 184: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	216, // 185: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	233, // 186: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	233, // 187: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	233, // 188: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	189, // [189:189] is the sub-list for method output_type
+	189, // [189:189] is the sub-list for method input_type
+	189, // [189:189] is the sub-list for extension type_name
+	186, // [186:189] is the sub-list for extension extendee
+	0,   // [0:186] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }
@@ -19411,6 +19784,7 @@ func file_command_proto_init() {
 	if File_command_proto != nil {
 		return
 	}
+	file_command_proto_msgTypes[16].OneofWrappers = []any{}
 	file_command_proto_msgTypes[60].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -19418,7 +19792,7 @@ func file_command_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_command_proto_rawDesc), len(file_command_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   230,
+			NumMessages:   232,
 			NumExtensions: 3,
 			NumServices:   0,
 		},

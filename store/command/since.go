@@ -12,7 +12,7 @@ import (
 
 // Version is the newest command version that this release understands. A cluster only uses commands of its
 // active version, which all members understand.
-const Version = 5
+const Version = 6
 
 // addedInVersion maps each audit action (audit.Action) and field ("Session.batch") added after version 1 to
 // the version that introduced it. Every addition must be listed here, or in command.proto for a type, because
@@ -162,6 +162,24 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Template.second":              5,
 	"Template.no_picture":          5,
 	"Complete.pack":                5,
+	"SetBranch.own_branch":         6,
+	"SetBranch.min_api_version":    6,
+	"Client.own_branch":            6,
+	"Client.min_api_version":       6,
+	"User.branch":                  6,
+	"User.own_branch":              6,
+	"User.lapsed_ns":               6,
+	"User.signed_out_ns":           6,
+	"Login.provider_session":       6,
+	"TokenIssuer.claimed_ns":       6,
+	"Webhook.kinds":                6,
+	"Webhook.kinds_before":         6,
+	"ChangeWebhook.kinds":          6,
+	"Complete.same_face_as":        6,
+	"JudgeHits.same_face":          6,
+	"ScreeningRecord.exact":        6,
+	"Judgement.second":             6,
+	"Policy.second_for_exact_hits": 6,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -16,6 +16,7 @@ const (
 	Version2 = "5451689"
 	Version3 = "5f62412" // the first release, 0.2.0
 	Version4 = "c3a82fd" // 0.3.0
+	Version5 = "a92ac2e" // 0.4.0
 )
 
 // ExtractSource extracts a commit, or the given paths of it, into dir. The calling test must be in a package

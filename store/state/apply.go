@@ -111,7 +111,7 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case *command.SetBranch:
 		return a.setBranch(p)
 	case *command.RevokeClient:
-		return a.revokeClient(p)
+		return a.keepTenantAdmin(func() error { return a.revokeClient(p) })
 	case *command.RotateClientKey:
 		return a.rotateClientKey(p)
 	case *command.CreateSession:
@@ -215,9 +215,11 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case *command.SlowSignin:
 		return a.setSigninBackoff(p)
 	case *command.SetProvider:
-		return a.setProvider(p)
+		return a.keepTenantAdmin(func() error { return a.setProvider(p) })
 	case *command.SetBackup:
 		return a.setBackup(p)
+	case *command.PermitBackup:
+		return a.permitBackup(p)
 	case *command.SetTier:
 		return a.setTier(p)
 	case *command.TierBatch:
@@ -247,7 +249,7 @@ func (a *applier) dispatch(payload proto.Message) error {
 	case *command.SetQuota:
 		return a.setQuota(p.Quota)
 	case *command.SetTokenIssuer:
-		return a.setTokenIssuer(p.Issuer)
+		return a.keepTenantAdmin(func() error { return a.setTokenIssuer(p.Issuer) })
 	case *command.EnrolTokenClient:
 		return a.enrolTokenClient(p.Client)
 	case *command.SetTenantKey:

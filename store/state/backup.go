@@ -80,7 +80,11 @@ func (a *applier) setBackup(p *command.SetBackup) error {
 			}
 		}
 	case !p.Disable && isValidBackup(p.Backup):
+		old := both[slot]
 		both[slot] = p.Backup
+		if err := a.useBackupApproval(old, p.Backup, both); err != nil {
+			return err
+		}
 	default:
 		return refuse(Malformed)
 	}

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -35,7 +36,7 @@ const (
 	StepReopen   = "reopen"
 	StepRetake   = "retake"
 	StepIdentify = "identify" // the note holds the typed name, date of birth and number
-	StepRevote   = "revote"   // a judgement has voided the votes before it
+	StepRevote   = "revote"   // a judgement, or the leaving of a voter, has voided the votes before it
 )
 
 const (
@@ -236,9 +237,29 @@ func (a *applier) addStep(c *command.Case, s *command.Step) *command.Step {
 	return s
 }
 
+// ReasonDoubted is the reason of a case that compliance has opened about an approval by the rules.
+const ReasonDoubted = "approval.doubted"
+
+// SinceDoubtedApprovals is the version from which an approval by the rules can be reopened, although it has no case.
+const SinceDoubtedApprovals = 6
+
+// loadDecidedCase is loadCase, but treats an approval by the rules as a decided case of compliance.
+func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
+	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, session))
+	if err != nil || s.GetState() != Approved || a.get(cases, key(a.Tenant, session)) != nil || !a.isVersionActive(SinceDoubtedApprovals) {
+		return a.loadCase(session)
+	}
+	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
+		return nil, cmp.Or(err, refuse(SubjectErased))
+	}
+	a.answer.Id = CaseID(session)
+	return &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, State: CaseDecided, Desk: QueueCompliance, Reasons: []string{ReasonDoubted},
+		Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime), Desk: QueueCompliance}}, nil
+}
+
 // reopenCase revokes the decision on a case and queues it again.
 func (a *applier) reopenCase(p *command.ReopenCase) error {
-	c, err := a.loadCase(p.Session)
+	c, err := a.loadDecidedCase(p.Session)
 	if err != nil {
 		return err
 	}

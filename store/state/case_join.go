@@ -31,7 +31,7 @@ const deadlinePromote = "promote"
 
 // IsHitReason reports whether a reason code stands for a screening hit. It is part of the state's hash.
 func IsHitReason(code string) bool {
-	return code == "screening.hit" || code == "screening.pep" || code == "screening.adverse_media"
+	return code == "screening.hit" || code == "screening.pep" || code == "screening.adverse_media" || code == ReasonSameFace
 }
 
 // SupportsHitCategories reports whether all members know the categories of screening hits.
@@ -98,12 +98,46 @@ func loadFollowers(r scanner, c *command.Case) ([]*command.Case, error) {
 }
 
 // isOnlyAboutHits reports whether nothing but screening hits keeps the session of a case from approval.
-func (a *applier) isOnlyAboutHits(c *command.Case) (bool, error) {
+func isOnlyAboutHits(r scanner, c *command.Case) (bool, error) {
 	if len(c.Reasons) > 0 && !slices.ContainsFunc(c.Reasons, func(code string) bool { return !IsHitReason(code) }) {
 		return true, nil
 	}
-	hits, err := loadRaisedHits(a, c.Tenant, c.Session)
+	hits, err := loadRaisedHits(r, c.Tenant, c.Session)
 	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
+}
+
+// IsApprovalUnderReview reports whether a session was approved, and has an undecided case now.
+func (v *View) IsApprovalUnderReview(s *command.Session) (bool, error) {
+	c, err := loadOptional[command.Case](v, cases, key(s.Tenant, s.Id))
+	if c == nil || c.State == CaseDecided {
+		return false, err
+	}
+	last := ""
+	for _, step := range c.Steps {
+		if step.Action == StepReopen && (step.Reason == RecordTrueMatch || last == Approved || slices.Contains(c.Reasons, ReasonDoubted)) {
+			return true, nil
+		}
+		last = step.Outcome
+	}
+	hits, err := loadRaisedHits(v, s.Tenant, s.Id)
+	return slices.ContainsFunc(hits, (*command.Raised).GetApproved), err
+}
+
+// IsOnlyHeldByScreening reports whether a session would be approved if screening had found nothing.
+func (v *View) IsOnlyHeldByScreening(s *command.Session) (bool, error) {
+	c, err := loadOptional[command.Case](v, cases, key(s.Tenant, s.Id))
+	if c == nil || s.State != InReview && s.State != Rejected {
+		return false, err
+	}
+	if votes := Votes(c); s.State == Rejected {
+		if c.Follows != "" && !c.Separate { // it was rejected with the person's other case
+			return true, nil
+		}
+		if len(votes) == 0 || votes[len(votes)-1].Reason != ReasonListed {
+			return false, nil
+		}
+	}
+	return isOnlyAboutHits(v, c)
 }
 
 // mayFollow reports whether a case can be decided through another: it is only about hits, and nobody has begun
@@ -112,7 +146,7 @@ func (a *applier) mayFollow(c *command.Case) (bool, error) {
 	if c.State != CaseOpen || a.isClaimed(c) || hasReviewStarted(c) {
 		return false, nil
 	}
-	return a.isOnlyAboutHits(c)
+	return isOnlyAboutHits(a, c)
 }
 
 // joinCases makes as many as possible of the cases about the hits of s's person follow one of them. The leader is
@@ -237,7 +271,7 @@ func (a *applier) concludeWithFollowers(c *command.Case, p *command.DecideCase) 
 	if err != nil {
 		return err
 	}
-	onlyHits, err := a.isOnlyAboutHits(c)
+	onlyHits, err := isOnlyAboutHits(a, c)
 	switch {
 	case err != nil:
 	case p.Outcome == Approved:
@@ -278,7 +312,7 @@ func (a *applier) unrejectedCases(c *command.Case) (all []*command.Case, err err
 			return nil, err
 		}
 		if f.State == CaseOpen {
-			onlyHits, err := a.isOnlyAboutHits(f)
+			onlyHits, err := isOnlyAboutHits(a, f)
 			if err != nil {
 				return nil, err
 			}

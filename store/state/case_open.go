@@ -29,7 +29,7 @@ func (a *applier) openCase(s *command.Session, t *command.Triage, event, why str
 	}
 	c := &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, Triage: t, Desk: t.Desk, Reasons: s.Reasons}
 	if had, err := load[command.Case](a, cases, key(s.Tenant, s.Id)); err == nil {
-		c.Steps, c.Earlier, c.Comments = had.Steps, had.Earlier, had.Comments
+		c.Steps, c.Earlier, c.Comments, c.SameFaceAs = had.Steps, had.Earlier, had.Comments, had.SameFaceAs
 		if why == listChanged { // earlier votes did not consider the new screening hit
 			a.addStep(c, &command.Step{Action: StepReopen, Reason: why})
 		}

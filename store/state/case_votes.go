@@ -47,8 +47,11 @@ func (a *applier) decideCase(p *command.DecideCase) error {
 	if p.Location, err = a.acceptLocation(p.Location); err != nil {
 		return err
 	}
+	if err := a.voidLapsedVotes(c); err != nil {
+		return err
+	}
 	before, e := Votes(c), a.Events[0]
-	if err := a.requireFourEyes(SamePerson, votesAsProposals(c)...); err != nil {
+	if err := a.requireSecondPerson(SamePerson, votesAsProposals(c)...); err != nil {
 		return err
 	}
 	var accepting acceptance

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -8,6 +9,13 @@ import (
 
 	"gatehouse/store/command"
 )
+
+// sinceAudienceClaims is the version from which new keys or roles leave the time of a tenant's claim to its audience as it is.
+const sinceAudienceClaims = 6
+
+// AudienceClaimedNs returns since when a tenant has accepted this issuer and audience. The earlier claim wins a token
+// that is for the audiences of two tenants.
+func AudienceClaimedNs(i *command.TokenIssuer) int64 { return cmp.Or(i.ClaimedNs, i.CreatedNs) }
 
 // setTokenIssuer replaces or removes the issuer whose access tokens the tenant accepts. Issuer and audience
 // select the tenant of a token, so no two tenants may share both.
@@ -22,6 +30,11 @@ func (a *applier) setTokenIssuer(next *command.TokenIssuer) error {
 		}
 		if by := a.actorAsIssuer(); by != nil {
 			t.TokenIssuerSetBy = appendIssuer(t.TokenIssuerSetBy, by)
+		}
+		if old := t.TokenIssuer; a.isVersionActive(sinceAudienceClaims) {
+			if next.ClaimedNs = a.monotonicTime(); old.GetIssuer() == next.Issuer && old.Audience == next.Audience {
+				next.ClaimedNs = AudienceClaimedNs(old)
+			}
 		}
 	}
 	t.TokenIssuer, a.answer.Id = next, a.Tenant

@@ -140,3 +140,17 @@ func TestTheReleaseAppliesTheSame(t *testing.T) {
 	}
 	t.Run("0.3.0", func(t *testing.T) { compareAll(t, buildRelease(t, earlier.Version4, 4)) })
 }
+
+// Until the upgrade is finalised, this build and 0.4.0 reach the same state from the same log.
+func TestStateOfVersion5(t *testing.T) {
+	testtier.Full(t)
+	release := buildRelease(t, earlier.Version5, 5)
+	for seed := range uint64(40) {
+		g := newGenerator(t, seed)
+		g.s.SetBudget(4096) // the release's fixed budget
+		g.noRestore = true
+		must(t, play(func() { g.found(5); g.moves(2 * movesPerRun) }))
+		must(t, g.s.Close())
+		release.compare(t, fmt.Sprint("generated ", seed), g.log)
+	}
+}

@@ -35,6 +35,7 @@ const (
 	WrongSetupCode     Refusal = "wrong_setup_code"
 	SetUpAlready       Refusal = "set_up_already"
 	LastAdministrator  Refusal = "last_administrator"
+	LastTenantAdmin    Refusal = "last_tenant_admin"
 	SessionClosed      Refusal = "session_closed" // the session's state does not allow the command
 	SessionExpired     Refusal = "session_expired"
 	TicketInvalid      Refusal = "ticket_invalid" // the link or the token is used, replaced or expired
@@ -85,7 +86,8 @@ const (
 	OnHold             Refusal = "on_hold"      // the person or session is under a legal hold
 	NoHold             Refusal = "no_hold"
 	TooManyHolds       Refusal = "too_many_holds"
-	NoProposal         Refusal = "no_proposal" // these retention periods were not proposed
+	NoProposal         Refusal = "no_proposal"     // these retention periods were not proposed
+	ProposalLapsed     Refusal = "proposal_lapsed" // it has expired, or its proposer has left
 	ProposalPending    Refusal = "proposal_pending"
 	NoPolicy           Refusal = "no_policy"      // no such policy version
 	PolicyChanged      Refusal = "policy_changed" // the policy has changed since the proposer read it

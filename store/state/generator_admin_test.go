@@ -22,6 +22,7 @@ func (g *generator) policyMove() {
 		p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash(g.name("policy")), Second: g.oneIn(2),
 			Without: oneOf(g, nil, []string{"own"})}
 		p.CoolingOffHours, p.RefuseSameCreator = oneOf[uint32](g, 0, 48), g.oneIn(5)
+		p.SecondForExactHits = g.knows(6) && g.oneIn(2)
 		if g.oneIn(3) {
 			p.Webhooks = &command.Webhooks{All: []*command.Webhook{decoded[command.AddWebhook](g.t, g.addWebhook(g.name("whk"))).Webhook}}
 		}
@@ -202,5 +203,29 @@ func (g *generator) tenantMove() {
 				&command.RotateClientKey{Client: id, Key: oneOf(g, hash(g.name("key")), hash(g.name("key")), nil), OverlapNs: oneOf[int64](g, 0, day)})))
 		}
 		g.step(g.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: id}))
+	}
+}
+
+// authorityMove proposes and approves changes of the backup, limits a client, and lets proposers leave.
+func (g *generator) authorityMove() {
+	if !g.knows(6) {
+		return
+	}
+	switch g.r.IntN(8) {
+	case 0:
+		g.step(g.command(command.Type_SET_BRANCH, "ten_a", &command.SetBranch{Client: "cli_r2", Branch: oneOf(g, "", "Harbour"), OwnBranch: new(g.oneIn(2))}))
+	case 1:
+		g.step(g.save("usr_1", func(p *command.SaveUser) { p.User.Roles = []string{oneOf(g, "reviewer", state.TenantAdmin)} }))
+	case 2:
+		leaver := g.name("cli")
+		g.step(g.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", leaver)}))
+		p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash(leaver)}
+		g.step(by(leaver, g.changePolicy(state.Rules, &command.ChangePolicy{Policy: p})))
+		g.step(g.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: leaver}))
+	default:
+		place := oneOf(g, "/a", "/b", "/c")
+		p := &command.BackupProposal{Id: g.name("req"), Home: "ten_a", Target: place + "/data", Keys: place + "/keys"}
+		g.step(g.command(command.Type_PERMIT_BACKUP, "", &command.PermitBackup{Proposal: p}))
+		g.step(g.asStaff(g.command(command.Type_PERMIT_BACKUP, "", &command.PermitBackup{Id: p.Id, Approve: !g.oneIn(4)})))
 	}
 }

@@ -56,6 +56,7 @@ func (g *generator) moves(n int) {
 		{2, g.clusterMove}, {1, g.tenantMove}, {5, g.timeMove}, {1, g.restoreMove}, {3, g.modelMove}, {3, g.recomputeMove},
 		{3, g.fullRescreeningMove},
 		{2, g.monitoringMove},
+		{2, g.authorityMove},
 	} {
 		for range m.weight * oneOf(g, 1, 1, 1, 3) {
 			deck = append(deck, m.move)
@@ -308,7 +309,13 @@ func (g *generator) judgeMove() {
 	}
 	id, who := g.pick(state.InReview).Id, oneOf(g, "anna", "ben")
 	g.step(g.claim(id, who, state.QueueReview, state.QueueCompliance))
-	g.step(g.judgement(id, who, g.oneIn(2), oneOf(g, "sanctions", "pep", "pep"), oneOf(g, []string{"7"}, []string{"7", "8"})...))
+	c := g.judgement(id, who, g.oneIn(2), oneOf(g, "sanctions", "pep", "pep"), oneOf(g, []string{"7"}, []string{"7", "8"})...)
+	if g.knows(6) {
+		p := decoded[command.JudgeHits](g.t, c)
+		p.Hits[0].Exact, p.SameFace = g.oneIn(2), []string{g.pick(state.Approved).Id, g.pick(state.InReview).Id, g.pick(state.Approved).Id}
+		c = g.with(c, p, id, "")
+	}
+	g.step(c)
 	if g.oneIn(2) {
 		g.step(g.diligentVote(id, who, "checked"))
 	}

@@ -19,7 +19,7 @@ func (g *generator) suspensionMove() {
 
 // deleteTenant ends a run by deleting ten_a with whatever its history has left, while the cluster's other work goes on.
 func (g *generator) deleteTenant() {
-	g.advance(state.TenantRequestTTL.Nanoseconds())
+	g.advance(state.ProposalTTL.Nanoseconds())
 	g.step(g.suspend("ten_a", false))
 	var holds []*command.Hold
 	g.view(func(v *state.View) { holds, _ = v.Holds("ten_a", "", 1000) })

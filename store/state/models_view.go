@@ -2,7 +2,6 @@ package state
 
 import (
 	"errors"
-	"slices"
 
 	"gatehouse/store/command"
 )
@@ -36,27 +35,9 @@ func loadModels(r reader) (*command.Models, error) {
 	if err != nil || m.Proposal == nil {
 		return m, err
 	}
-	lapsed, err := hasLapsed(r, m.Proposal)
+	lapsed, err := hasAdministratorLeft(r, m.Proposal.Tenant, m.Proposal.By)
 	if lapsed {
 		m.Proposal = nil
 	}
 	return m, err
-}
-
-// hasLapsed reports whether the proposer has been revoked or disabled, or has lost the role. It is checked on
-// every read, because a restore can bring back a proposal while its proposer stays revoked.
-func hasLapsed(r reader, p *command.ModelProposal) (bool, error) {
-	k := key(p.Tenant, p.By.GetId())
-	if c, err := load[command.Client](r, clients, k); !errors.Is(err, ErrNotFound) {
-		return c.GetRevokedNs() != 0, err
-	}
-	u, err := load[command.User](r, users, k)
-	if errors.Is(err, ErrNotFound) {
-		return false, nil
-	}
-	return err == nil && !isPlatformAdmin(u), err
-}
-
-func isPlatformAdmin(u *command.User) bool {
-	return u.DisabledNs == 0 && slices.Contains(u.Roles, PlatformAdmin)
 }

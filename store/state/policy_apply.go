@@ -183,7 +183,8 @@ func (a *applier) needsApproval(kind string, n uint64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if coolingOffPeriod(next) < coolingOffPeriod(now) || now.GetRefuseSameCreator() && !next.GetRefuseSameCreator() {
+	if coolingOffPeriod(next) < coolingOffPeriod(now) || now.GetRefuseSameCreator() && !next.GetRefuseSameCreator() ||
+		now.GetSecondForExactHits() && !next.GetSecondForExactHits() {
 		return true, nil
 	}
 	if len(diffConnectors(now, next)) > 0 {

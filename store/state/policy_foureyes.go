@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -30,10 +31,18 @@ const (
 	sameCreatorAlarmPeriod = 24 * time.Hour
 )
 
-// requireFourEyes refuses the command unless its actor is a valid second approver for all proposals. self is
-// the refusal code if the actor made one of the proposals. If the check passes although proposer and approver
+// requireFourEyes refuses the command unless its actor is a valid second approver for a pending proposal. self is
+// the refusal code if the actor made the proposal. If the check passes although proposer and approver
 // have a common creator, that is recorded in the command's event and in the tenant's row, to raise an alarm.
-func (a *applier) requireFourEyes(self Refusal, proposals ...*command.Proposal) error {
+func (a *applier) requireFourEyes(self Refusal, p *command.Proposal) error {
+	if why, err := lapseOf(a, a.Tenant, p, a.monotonicTime()); err != nil || why != "" {
+		return cmp.Or(err, refuse(ProposalLapsed))
+	}
+	return a.requireSecondPerson(self, p)
+}
+
+// requireSecondPerson is requireFourEyes for any number of votes, which do not expire.
+func (a *applier) requireSecondPerson(self Refusal, proposals ...*command.Proposal) error {
 	creator, err := a.checkFourEyes(self, proposals)
 	if err != nil || creator == "" {
 		return err
@@ -47,7 +56,7 @@ func (a *applier) requireFourEyes(self Refusal, proposals ...*command.Proposal) 
 	return a.store(tenants, key(a.Tenant), t)
 }
 
-// checkFourEyes is requireFourEyes without the writes. It returns the credential that recently created both
+// checkFourEyes is requireSecondPerson without the writes. It returns the credential that recently created both
 // the actor and a proposer, or "" if there is none.
 func (a *applier) checkFourEyes(self Refusal, proposals []*command.Proposal) (creator string, err error) {
 	actor := a.Actor.GetId()

@@ -76,7 +76,7 @@ func (s *State) mergeNewest(newest *State, r restoreReport) (err error) {
 	for _, do := range []func() error{
 		h.dropDeletedTenants, h.reportCluster, h.reportSubjects, h.reportTokenIssuers,
 		h.mergeTrust, h.mergeClients, h.mergeTokenClients, h.dropTrustProposals, h.mergeMembers, h.mergeMeta, h.mergeTier,
-		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders,
+		h.mergeLogs, h.mergeUsers, h.mergeWebhooks, h.mergeProviders, h.keepTenantAdmins,
 		h.mergePolicies, h.mergeRetention, h.mergeLists, h.mergeHolds, h.mergeSubjects, h.mergeErasures, h.mergeOpenings,
 		h.reportPictures, h.reportLostRows,
 	} {
@@ -265,7 +265,7 @@ func (h *restoreMerger) mergeClients() error {
 		now, err := load[command.Client](h.newestRows, clients, k)
 		if err == nil && now.RevokedNs == 0 {
 			led = led || slices.Contains(c.Roles, PlatformAdmin)
-			return h.mergeClientKeys(c, now)
+			return errors.Join(h.mergeClientLimits(c, now), h.mergeClientKeys(c, now))
 		}
 		h.report.add(clientRevoked, c.Tenant, c.Id, "The client stays revoked.")
 		a := h.newApplier(c.Tenant)
@@ -294,6 +294,31 @@ func (h *restoreMerger) mergeClients() error {
 	if err := errors.Join(err, h.mergeTenants()); err != nil {
 		return err
 	}
+	return h.keepLaterClients(more)
+}
+
+// keepTenantAdmins adds the later administrators of each tenant that has no earlier one left.
+func (h *restoreMerger) keepTenantAdmins() (err error) {
+	var more []*command.Client
+	h.newestRows.scan(clients, nil, nil, func(k, _ []byte) bool {
+		var c *command.Client
+		c, err = load[command.Client](h.newestRows, clients, k)
+		if err != nil || h.rows.get(clients, k) != nil || c.RevokedNs != 0 || !slices.Contains(c.Roles, TenantAdmin) || isTenantDeleted(h.rows, c.Tenant) {
+			return err == nil
+		}
+		var led bool
+		if led, err = h.newApplier(c.Tenant).hasTenantAdmin(); !led {
+			more = append(more, c)
+		}
+		return err == nil
+	})
+	if err != nil {
+		return err
+	}
+	return h.keepLaterClients(more)
+}
+
+func (h *restoreMerger) keepLaterClients(more []*command.Client) error {
 	for _, c := range more {
 		h.report.add(clientKept, c.Tenant, c.Id,
 			"The client was created later and still works: its tenant is new, or no earlier administrator is left. Check who has its key.")
@@ -341,6 +366,20 @@ func (h *restoreMerger) mergeUsers() error {
 		}
 		return h.flushWrites(&a.tx)
 	})
+}
+
+// mergeClientLimits gives a restored client the limits that were set later, so that a restore never widens its reach.
+func (h *restoreMerger) mergeClientLimits(c, now *command.Client) error {
+	then := proto.CloneOf(c)
+	if c.MinApiVersion = max(c.MinApiVersion, now.MinApiVersion); now.OwnBranch {
+		c.Branch, c.OwnBranch = now.Branch, true
+	}
+	if proto.Equal(c, then) {
+		return nil
+	}
+	h.report.add(clientKept, c.Tenant, c.Id, "The client was limited later, to its branch or to newer API versions. The limit stays.")
+	a := h.newApplier(c.Tenant)
+	return errors.Join(a.store(clients, key(c.Tenant, c.Id), c), h.flushWrites(&a.tx))
 }
 
 // mergeWebhooks keeps the webhooks that still exist, with their newest configuration.

@@ -107,6 +107,24 @@ func TestInheritReportsEveryChangedTable(t *testing.T) {
 	}
 }
 
+// Going back to a time whose only administrator was revoked since must not lock the tenant out.
+func TestInheritKeepsATenantAdmin(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	create := func(id string) {
+		w.ok(w.command(command.Type_CREATE_CLIENT, "ten_b", &command.CreateClient{Client: client("ten_b", id, state.TenantAdmin)}))
+	}
+	create("cli_stolen")
+	back := len(w.log)
+	create("cli_new")
+	if got := summary(inherit(t, replayed(t, w.log[:back]), w.s)); slices.Contains(got, "client_kept cli_new") {
+		t.Errorf("although the earlier administrator is left: %q", got)
+	}
+	w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_b", &command.RevokeClient{Client: "cli_stolen"}))
+	if got := summary(inherit(t, replayed(t, w.log[:back]), w.s)); !slices.Contains(got, "client_kept cli_new") {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestInheritKeepsHoldsOfBothTimes(t *testing.T) {
 	for _, version := range []uint32{4, 5} {
 		w := foundedAt(t, version)

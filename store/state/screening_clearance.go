@@ -18,12 +18,16 @@ type Clearance struct {
 	// if there is none.
 	OpenIn  string
 	Earlier []EarlierMatch // these need a second approver
-	doubted []Judged       // the person's false positives on entries that are true matches of others
+	// Unconfirmed holds the false positives on exact sanctions hits that need a second approver.
+	Unconfirmed []Judged
+
+	doubted []Judged // the person's false positives on entries that are true matches of others
 }
 
 // IsClear reports whether nothing stands against an approval by the rules.
 func (c *Clearance) IsClear() bool {
-	return len(c.Sanctioned)+len(c.Unaccepted) == 0 && c.OpenIn == "" && !slices.ContainsFunc(c.Earlier, func(m EarlierMatch) bool { return !m.Settled })
+	return len(c.Sanctioned)+len(c.Unaccepted)+len(c.Unconfirmed) == 0 && c.OpenIn == "" &&
+		!slices.ContainsFunc(c.Earlier, func(m EarlierMatch) bool { return !m.Settled })
 }
 
 // Clearance returns what stands against approving subject. sameAs is a subject that the approval would link it
@@ -50,6 +54,8 @@ func loadClearance(r scanner, tenant, subject, sameAs string, delisted []*comman
 			unconfirmed[entryKey{j.List, j.Entry}] = true
 		}
 		switch {
+		case !j.Same && j.Second && j.AcceptedIn == "":
+			c.Unconfirmed = append(c.Unconfirmed, j)
 		case !j.Same:
 		case slices.ContainsFunc(delisted, func(e *command.EntryRef) bool { return e.GetList() == j.List && e.GetEntry() == j.Entry }):
 			c.Earlier = append(c.Earlier, EarlierMatch{Judged: j, Settled: j.AcceptedIn != ""})
@@ -124,7 +130,7 @@ const ReasonMatchAccepted = "match_accepted"
 type acceptance struct {
 	matches []Judged
 	first   *command.Step // an earlier vote whose due diligence covers them all, or nil
-	earlier bool          // there are earlier matches
+	earlier bool          // there are earlier matches, or unconfirmed false positives
 	doubted []Judged      // false positives that the approval confirms
 }
 
@@ -151,7 +157,7 @@ func (a *applier) requireClearance(c *command.Case, p *command.DecideCase) (acce
 	case held.OpenIn != "":
 		return acceptance{}, refuse(OpenAlert)
 	}
-	out := acceptance{matches: held.Unaccepted, earlier: len(held.Earlier) > 0, doubted: held.doubted}
+	out := acceptance{matches: held.Unaccepted, earlier: len(held.Earlier)+len(held.Unconfirmed) > 0, doubted: slices.Concat(held.doubted, held.Unconfirmed)}
 	if len(out.matches) == 0 {
 		return out, nil
 	}

@@ -107,11 +107,15 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if len(p.Hits) == 0 || !areValidHits(p.Hits) {
 		return refuse(Malformed)
 	}
+	settings, err := a.activeSettings()
+	if err != nil {
+		return err
+	}
 	proposed := false
 	for _, h := range p.Hits {
 		r := newRecord("", c.Subject, c.Session, h)
 		r.Note = p.Rationale
-		if err := a.judgeHit(c, r, p.Same); err != nil {
+		if err := a.judgeHit(c, r, p.Same, h.Exact && settings.GetSecondForExactHits()); err != nil {
 			return err
 		}
 		if proposed = proposed || r.Kind == RecordReversalProposed; r.Kind == RecordReversalProposed || r.Kind == RecordReversed {
@@ -124,18 +128,29 @@ func (a *applier) judgeHits(p *command.JudgeHits) error {
 	if proposed { // the second person must be able to claim the case
 		a.releaseClaim(c)
 	}
-	return a.saveCase(c)
+	if err := a.saveCase(c); err != nil || !p.Same || !a.isVersionActive(sinceSameFace) {
+		return err
+	}
+	return a.holdSameFace(c, p.SameFace)
 }
 
 // judgeHit stores the judgement on the hit of r, and sets r.Kind to what has happened. A false positive replaces
-// a true match only once a second person agrees, even if the entry has changed.
-func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same bool) error {
+// a true match only once a second person agrees, even if the entry has changed. If second is set, a new false
+// positive needs two people to approve the case.
+func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same, second bool) error {
 	all, err := loadJudgements(a, a.Tenant, linkedSubjects(a, a.Tenant, c.Subject))
 	if err != nil {
 		return err
 	}
 	old := prevailing(all, r.List, r.Entry)
 	j := &command.Judgement{Sum: r.Sum, Same: same, By: a.Actor, AtNs: a.ProposedAtNs, Category: r.Category, Pep: r.Pep, Index: a.serial(a.Tenant)}
+	if p := old.GetReversal(); p != nil {
+		if why, err := lapseOf(a, a.Tenant, p, a.monotonicTime()); err != nil {
+			return err
+		} else if why != "" {
+			old.Reversal = nil
+		}
+	}
 	switch {
 	case same && old.GetSame() && bytes.Equal(old.Sum, r.Sum) && old.Category == r.Category && old.Index != 0:
 		r.Kind, j.Index, j.AcceptedIn = RecordTrueMatch, old.Index, old.AcceptedIn // confirmed again, which drops a proposed reversal
@@ -144,9 +159,9 @@ func (a *applier) judgeHit(c *command.Case, r *command.ScreeningRecord, same boo
 			a.addStep(c, &command.Step{Action: StepRevote})
 		}
 	case !old.GetSame() && bytes.Equal(old.GetSum(), r.Sum):
-		r.Kind, j.AcceptedIn = RecordFalsePositive, old.AcceptedIn
+		r.Kind, j.AcceptedIn, j.Second = RecordFalsePositive, old.AcceptedIn, old.Second || second
 	case !old.GetSame():
-		if r.Kind = RecordFalsePositive; slices.ContainsFunc(Votes(c), IsFirstApproval) { // that approver has not seen this alert
+		if r.Kind, j.Second = RecordFalsePositive, second; slices.ContainsFunc(Votes(c), IsFirstApproval) { // that approver has not seen this alert
 			a.addStep(c, &command.Step{Action: StepRevote})
 		}
 	case old.Reversal == nil:

@@ -21,8 +21,7 @@ const (
 	maxListFiles = 8
 	// maxListName is the maximum length of a list name, in bytes.
 	maxListName = 64
-	// undoProposalTTL is how long a proposed undo can be confirmed. It lapses so that a forgotten proposal
-	// does not let one person undo the list months later.
+	// undoProposalTTL is how long a proposed undo can be confirmed before sinceProposalLife.
 	undoProposalTTL = 24 * time.Hour
 )
 
@@ -305,7 +304,7 @@ func (a *applier) undoList(p *command.UndoList) error {
 		}
 	case p.Loss != nil && !weakensList(l.Active, l.Before) && !isExcessiveLoss(totalLoss(l, p.Loss)) && !undoGoesBack(l, p.Loss):
 		l.Lost = totalLoss(l, p.Loss)
-	case PendingUndo(l, a.monotonicTime()) == nil || l.Undo.By.GetId() == a.Actor.GetId():
+	case !a.hasPendingUndo(l) || l.Undo.By.GetId() == a.Actor.GetId():
 		return a.proposeUndo(l)
 	default:
 		if err := a.approveList(l, l.Undo); err != nil {
@@ -329,9 +328,14 @@ func (a *applier) proposeUndo(l *command.List) error {
 	return a.saveList(l)
 }
 
+func (a *applier) hasPendingUndo(l *command.List) bool {
+	now := a.monotonicTime()
+	return PendingUndo(l, now) != nil && (a.isVersionActive(sinceProposalLife) || now-l.Undo.AtNs < int64(undoProposalTTL))
+}
+
 // PendingUndo returns the undo proposal of l that awaits a second approver at time ns, or nil.
 func PendingUndo(l *command.List, ns int64) *command.Proposal {
-	if l.Undo == nil || ns-l.Undo.AtNs >= int64(undoProposalTTL) {
+	if l.Undo == nil || ns-l.Undo.AtNs >= int64(ProposalTTL) {
 		return nil
 	}
 	return l.Undo

@@ -248,7 +248,7 @@ func (a *applier) withdrawHit(h *command.Raised) (bool, error) {
 		return true, a.store(raisedHits, raisedHitKey(a.Tenant, rest[0]), rest[0])
 	}
 	c, err := a.loadCase(h.Session)
-	if err != nil || c.State != CaseOpen && c.State != CaseJoined || hasReviewStarted(c) {
+	if err != nil || c.State != CaseOpen && c.State != CaseJoined || hasReviewStarted(c) || slices.Contains(c.Reasons, ReasonSameFace) {
 		return true, err
 	}
 	if held, err := a.hasUnacceptedMatch(c.Subject); err != nil || held {

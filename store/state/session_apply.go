@@ -385,6 +385,9 @@ func (a *applier) completeJob(p *command.Complete) error {
 			return err
 		}
 		a.Events = append(a.Events, e)
+		if err := a.noteSameFace(s.Id, p.SameFaceAs); err != nil {
+			return err
+		}
 		if err := a.joinCases(s); err != nil {
 			return err
 		}

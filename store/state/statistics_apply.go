@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"gatehouse/store/command"
 )
 
@@ -20,11 +22,19 @@ var metaStatisticsSince = []byte("statistics_since")
 // Branches of the sessions whose creator has no label. No label begins with a parenthesis.
 const (
 	BranchNone  = "(none)"  // an API client without a branch
-	BranchStaff = "(staff)" // a user of the console
+	BranchStaff = "(staff)" // a user of the console without one
 )
 
-// isValidBranch reports whether a client may have this label. The empty one means none.
-func isValidBranch(name string) bool { return name == "" || isValidName(name) && name[0] != '(' }
+// sinceCredentialLimits is the version from which a credential can be limited to its branch or to newer API versions.
+const sinceCredentialLimits = 6
+
+// SupportsCredentialLimits reports whether all members enforce the limits of credentials, and the kinds of webhooks.
+func (v *View) SupportsCredentialLimits() bool { return v.Version() >= sinceCredentialLimits }
+
+// isValidBranch reports whether a credential may have this label. The empty one means none, to which nobody can be limited.
+func isValidBranch(name string, limited bool) bool {
+	return name == "" && !limited || isValidName(name) && name[0] != '('
+}
 
 func (a *applier) setBranch(p *command.SetBranch) error {
 	c, err := load[command.Client](a, clients, key(a.Tenant, p.Client))
@@ -33,12 +43,15 @@ func (a *applier) setBranch(p *command.SetBranch) error {
 		return refuse(NoClient)
 	case err != nil:
 		return err
-	case !isValidBranch(p.Branch):
+	}
+	old := proto.CloneOf(c)
+	c.Branch, c.OwnBranch, c.MinApiVersion = p.Branch, *cmp.Or(p.OwnBranch, &c.OwnBranch), *cmp.Or(p.MinApiVersion, &c.MinApiVersion)
+	if !isValidBranch(c.Branch, c.OwnBranch) {
 		return refuse(Malformed)
-	case c.Branch == p.Branch:
+	}
+	if a.answer.Id = c.Id; proto.Equal(c, old) {
 		a.Events = nil // no change, so no audit event
 	}
-	c.Branch, a.answer.Id = p.Branch, c.Id
 	return a.store(clients, key(c.Tenant, c.Id), c)
 }
 
@@ -99,7 +112,11 @@ func (a *applier) countStart(s *command.Session) error {
 		return err
 	}
 	if s.Branch = c.GetBranch(); a.Actor.GetType() == "user" {
-		s.Branch = BranchStaff
+		u, err := loadOptional[command.User](a, users, key(s.Tenant, a.Actor.Id))
+		if err != nil {
+			return err
+		}
+		s.Branch = cmp.Or(u.GetBranch(), BranchStaff)
 	}
 	a.count(s, Tally{CountStarted, "", 1})
 	return nil

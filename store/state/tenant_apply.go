@@ -101,7 +101,7 @@ func (a *applier) createTenant(t *command.Tenant, admin *command.Client) error {
 
 // createClient creates a client, which must belong to the given tenant.
 func (a *applier) createClient(tenant string, c *command.Client) error {
-	if c.GetTenant() != tenant || !isValidName(c.GetId()) || !isHashOrEmpty(c.Key) || !isHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch) {
+	if c.GetTenant() != tenant || !isValidName(c.GetId()) || !isHashOrEmpty(c.Key) || !isHashOrEmpty(c.Certificate) || !isValidBranch(c.Branch, c.OwnBranch) {
 		return refuse(Malformed)
 	}
 	if a.get(tenants, key(tenant)) == nil {
@@ -165,7 +165,10 @@ func (a *applier) revokeClient(p *command.RevokeClient) error {
 		a.del(credentials, key(byCertificate, string(c.Certificate)))
 	}
 	a.answer.Id = c.Id
-	return a.store(clients, key(c.Tenant, c.Id), c)
+	if err := a.store(clients, key(c.Tenant, c.Id), c); err != nil {
+		return err
+	}
+	return a.dropLapsedProposals()
 }
 
 func (a *applier) finaliseVersion(p *command.Finalise) error {

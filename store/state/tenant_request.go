@@ -18,8 +18,6 @@ const (
 )
 
 const (
-	// TenantRequestTTL is how long a request waits for its approval. It spans a weekend.
-	TenantRequestTTL = 72 * time.Hour
 	// ExportApprovalTTL is how long an approved export may be started, or repeated after a broken download.
 	ExportApprovalTTL = 24 * time.Hour
 	// MaxRecipients limits the public keys to which one export is encrypted.
@@ -62,7 +60,7 @@ func (a *applier) requestTenantAction(p *command.RequestTenantAction) error {
 		}
 	}
 	r := &command.TenantRequest{Id: p.Request.Id, Action: action, Recipients: p.Request.Recipients, Home: p.Request.Home,
-		By: a.Actor, AtNs: a.ProposedAtNs, UntilNs: now + int64(TenantRequestTTL)}
+		By: a.Actor, AtNs: a.ProposedAtNs, UntilNs: now + int64(ProposalTTL)}
 	t.Requests = open
 	dropTenantRequest(t, action)
 	t.Requests = append(t.Requests, r)
@@ -133,9 +131,14 @@ func openTenantRequests(r reader, t *command.Tenant, ns int64) (open []*command.
 		over := one.UntilNs <= ns
 		for _, by := range []*command.Actor{one.By, one.ApprovedBy} {
 			if by != nil && !over {
-				if over, err = hasLapsed(r, &command.ModelProposal{Tenant: one.Home, By: by}); err != nil {
+				if over, err = hasAdministratorLeft(r, one.Home, by); err != nil {
 					return nil, err
 				}
+			}
+		}
+		if !over {
+			if over, err = hasProposerLeft(r, one.Home, &command.Proposal{By: one.By, AtNs: one.AtNs}); err != nil {
+				return nil, err
 			}
 		}
 		if !over || isDeletionApproved(one) {

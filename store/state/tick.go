@@ -45,6 +45,7 @@ func tickStages() []tickStage {
 		{"templates", (*applier).sweepTemplates, isSweeping},
 		{"imports", (*applier).purgeAbandonedImports, hasImportToPurge},
 		{"markers", (*applier).dropStaleParkMarkers, nil},
+		{"proposals", (*applier).dropLapsedProposals, nil},
 		{"anchors", (*applier).anchorLogs, nil},
 	}
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"errors"
@@ -27,6 +28,10 @@ const (
 	deadlineBackoff = "slow"
 )
 
+// sinceSignOut is the version from which a user's row says when they signed out, so that the identity provider's
+// session from before does not let anybody in again.
+const sinceSignOut = 6
+
 // AuthnOIDC is the authentication method of a login through the tenant's identity provider.
 const AuthnOIDC = "oidc"
 
@@ -43,7 +48,7 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	}
 	u := p.User
 	if !isValidName(u.GetId()) || u.Tenant != a.Tenant || !isHashOrEmpty(u.Login) || !isHashOrEmpty(u.External) ||
-		!isHashOrEmpty(u.Link) || (p.Login != nil) != (len(p.Secret) == sha256.Size) {
+		!isHashOrEmpty(u.Link) || (p.Login != nil) != (len(p.Secret) == sha256.Size) || !isValidBranch(u.Branch, u.OwnBranch) {
 		return refuse(Malformed)
 	}
 	k := key(a.Tenant, u.Id)
@@ -84,7 +89,21 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 	}
 	u.Revision = a.serial(a.Tenant)
 	a.answer.Id = u.Id
-	return a.store(users, k, u)
+	u.LapsedNs, u.SignedOutNs = old.GetLapsedNs(), old.GetSignedOutNs()
+	if !a.isVersionActive(sinceProposalLife) || !losesAuthority(old, u) {
+		return a.store(users, k, u)
+	}
+	u.LapsedNs = a.monotonicTime()
+	save := func() error { return errors.Join(a.store(users, k, u), a.dropLapsedProposals()) }
+	if p.Login != nil { // the identity provider has taken the role away, which cannot be refused
+		return save()
+	}
+	return a.keepTenantAdmin(save)
+}
+
+// losesAuthority reports whether a change disables a user or takes a role away. old is nil for a new user.
+func losesAuthority(old, u *command.User) bool {
+	return old != nil && (old.DisabledNs == 0 && u.DisabledNs != 0 || slices.ContainsFunc(old.Roles, func(r string) bool { return !slices.Contains(u.Roles, r) }))
 }
 
 // updateNameIndex moves a user from one blind index to another. Either may be empty.
@@ -192,10 +211,17 @@ func (a *applier) endLogins(p *command.EndLogins) error {
 	if !isValidName(p.User) || !isHashOrEmpty(p.Secret) {
 		return refuse(Malformed)
 	}
-	if a.get(users, key(a.Tenant, p.User)) == nil {
-		return refuse(NoUser)
+	u, err := loadOptional[command.User](a, users, key(a.Tenant, p.User))
+	if err != nil || u == nil {
+		return cmp.Or(err, refuse(NoUser))
 	}
 	a.answer.Id = p.User
+	if len(u.External) > 0 && a.isVersionActive(sinceSignOut) {
+		u.SignedOutNs = a.monotonicTime()
+		if err := a.store(users, key(a.Tenant, u.Id), u); err != nil {
+			return err
+		}
+	}
 	if len(p.Secret) == 0 {
 		return a.endUserLogins(p.User, nil)
 	}

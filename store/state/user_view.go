@@ -1,6 +1,7 @@
 package state
 
 import (
+	"bytes"
 	"encoding/binary"
 
 	"gatehouse/store/command"
@@ -35,6 +36,19 @@ func (v *View) Logins(tenant, user string) (all []*command.Login, err error) {
 		var l *command.Login
 		if l, err = load[command.Login](v, logins, k); err == nil {
 			all = append(all, l)
+		}
+		return err == nil
+	})
+	return all, err
+}
+
+// ProviderLogins returns a command for each of a tenant's logins that began in a session at its identity provider.
+func (v *View) ProviderLogins(tenant string, session []byte) (all []*command.EndLogins, err error) {
+	v.scan(logins, tenantPrefix(tenant), nil, func(k, _ []byte) bool {
+		var l *command.Login
+		if l, err = load[command.Login](v, logins, k); err == nil && bytes.Equal(l.ProviderSession, session) {
+			parts := splitKey(k, 3)
+			all = append(all, &command.EndLogins{User: parts[1], Secret: []byte(parts[2])})
 		}
 		return err == nil
 	})

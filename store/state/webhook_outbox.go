@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -27,8 +28,24 @@ const (
 )
 
 // WebhookEventTypes returns all webhook event types.
-func WebhookEventTypes() []string {
+func WebhookEventTypes() []string { return DefaultEventTypes() }
+
+// DefaultEventTypes returns the event types of a webhook that names none. The list is closed, because a receiver may
+// fail on a type that it does not know.
+func DefaultEventTypes() []string {
 	return []string{EventDecided, EventReturned, EventFailed, EventExpired, EventErased, EventStaffAsked}
+}
+
+// WebhookKinds returns the kinds of session that send events.
+func WebhookKinds() []string { return []string{KindIdentity, KindReauthentication, KindDocument} }
+
+// Receives reports whether a webhook gets events of a type about sessions of a kind.
+func Receives(w *command.Webhook, event, kind string) bool {
+	types := w.Types
+	if len(types) == 0 {
+		types = DefaultEventTypes()
+	}
+	return !w.Off && slices.Contains(types, event) && (len(w.Kinds) == 0 || slices.Contains(w.Kinds, cmp.Or(kind, KindIdentity)))
 }
 
 // webhookEventType returns the webhook event type for a session's state, or "" if that state sends no event.
@@ -85,7 +102,7 @@ func (a *applier) notifyWebhooksOf(s *command.Session, what string) (err error) 
 	}
 	a.scan(webhooks, tenantPrefix(s.Tenant), nil, func(k, _ []byte) bool {
 		var w *command.Webhook
-		if w, err = load[command.Webhook](a, webhooks, k); err == nil && !w.Off && (len(w.Types) == 0 || slices.Contains(w.Types, what)) {
+		if w, err = load[command.Webhook](a, webhooks, k); err == nil && Receives(w, what, s.Kind) {
 			err = a.enqueueWebhookEvent(string(k), n)
 		}
 		return err == nil

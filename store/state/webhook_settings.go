@@ -17,14 +17,14 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 	}
 	missing := slices.Clone(said.GetAll())
 	for _, w := range all {
-		off, types := w.Off, w.Types
+		off, types, kinds := w.Off, w.Types, w.Kinds
 		missing = settleWebhook(w, said, missing)
 		switch {
 		case w.Off && !off:
 			a.logWebhookChange(w, "switched off")
 		case off && !w.Off:
 			a.logWebhookChange(w, "switched on")
-		case !w.Off && !slices.Equal(w.Types, types):
+		case !w.Off && (!slices.Equal(w.Types, types) || !slices.Equal(w.Kinds, kinds)):
 			a.logWebhookChange(w, "changed")
 		}
 		if err := a.store(webhooks, key(a.Tenant, w.Id), w); err != nil {
@@ -32,7 +32,7 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 		}
 	}
 	for _, w := range missing {
-		w.Settled, w.OffBefore, w.Before, w.Secrets[0].CreatedNs = true, true, w.Types, a.ProposedAtNs
+		w.Settled, w.OffBefore, w.Before, w.KindsBefore, w.Secrets[0].CreatedNs = true, true, w.Types, w.Kinds, a.ProposedAtNs
 		a.logWebhookChange(w, "added")
 		if err := a.store(webhooks, key(a.Tenant, w.Id), w); err != nil {
 			return err
@@ -44,13 +44,14 @@ func (a *applier) reconcileWebhooks(said *command.Webhooks) error {
 // settleWebhook changes w as settings with the given webhooks do. It returns missing without those that w matches.
 func settleWebhook(w *command.Webhook, said *command.Webhooks, missing []*command.Webhook) []*command.Webhook {
 	if w.Settled {
-		w.Off, w.Types, w.Settled, w.OffBefore, w.Before = w.OffBefore, w.Before, false, false, nil
+		w.Off, w.Types, w.Kinds = w.OffBefore, w.Before, w.KindsBefore
+		w.Settled, w.OffBefore, w.Before, w.KindsBefore = false, false, nil, nil
 	}
 	if said != nil {
-		w.Settled, w.OffBefore, w.Before, w.Off = true, w.Off, w.Types, true
+		w.Settled, w.OffBefore, w.Before, w.KindsBefore, w.Off = true, w.Off, w.Types, w.Kinds, true
 		for _, s := range said.All {
 			if s.Url == w.Url || s.Id == w.Id { // match by id too, in case the URL has changed
-				w.Url, w.Types, w.Off = s.Url, s.Types, false
+				w.Url, w.Types, w.Kinds, w.Off = s.Url, s.Types, s.Kinds, false
 				missing = slices.DeleteFunc(missing, func(m *command.Webhook) bool { return m == s })
 			}
 		}

@@ -2,6 +2,8 @@ package state
 
 import (
 	"errors"
+	"slices"
+	"time"
 
 	"gatehouse/store/command"
 )
@@ -82,4 +84,23 @@ func (v *View) listWebhookEvents(t table, tenant, webhook string, from uint64, l
 // WebhookEvent returns a webhook's pending event by its number.
 func (v *View) WebhookEvent(tenant, webhook string, at uint64) (*command.Notice, error) {
 	return load[command.Notice](v, outbox, key(tenant, webhook, uint64Key(at)))
+}
+
+// MixedWebhooks returns the tenant's webhooks that name no kinds, if it has had document checks in the 30 days before
+// time now. A receiver that does not read an event's kind takes those for verified people.
+func (v *View) MixedWebhooks(tenant string, now time.Time) ([]*command.Webhook, error) {
+	all, err := v.Webhooks(tenant)
+	all = slices.DeleteFunc(all, func(w *command.Webhook) bool { return len(w.Kinds) > 0 || !Receives(w, EventDecided, KindDocument) })
+	checks := false
+	if len(all) > 0 {
+		v.Statistics(tenant, AllBranches, now.AddDate(0, 0, -30), now.Add(time.Hour), func(row StatisticsRow) {
+			for c, _, _, rest := row.Next(); c != 0; c, _, _, rest = rest.Next() {
+				checks = checks || c == CountDocumentChecks
+			}
+		})
+	}
+	if !checks {
+		return nil, err
+	}
+	return all, err
 }

@@ -51,6 +51,7 @@ var actions = map[command.Type]string{
 	command.Type_BEGIN_IMPORT: "tenant.import.begin", command.Type_FINISH_IMPORT: "tenant.import",
 	command.Type_ABANDON_IMPORT: "tenant.import.abandon",
 	command.Type_SET_BRANCH:     "client.branch",
+	command.Type_PERMIT_BACKUP:  "config.propose",
 	command.Type_SET_TARIFF:     "config.tariff",
 	command.Type_SUSPEND_TENANT: "tenant.suspend", command.Type_REQUEST_TENANT_ACTION: "tenant.request",
 	command.Type_SETTLE_TENANT_REQUEST: "tenant.request.approve",

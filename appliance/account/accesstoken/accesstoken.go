@@ -4,6 +4,7 @@
 package accesstoken
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -58,10 +59,29 @@ func (s *Service) Authenticate(ctx context.Context, c *access.Caller, text strin
 	if err != nil {
 		return err
 	}
-	tenant, err := s.tenantOf(t)
+	tenants, err := s.tenantsOf(t)
 	if err != nil {
 		return err
 	}
+	var first error
+	for _, tenant := range tenants {
+		found := *c
+		if err = s.accept(ctx, &found, tenant, t, conn); err == nil {
+			if err = s.enrol(ctx, &found, t); err == nil {
+				*c = found
+			}
+			return err
+		}
+		// If a tenant's keys cannot be fetched, a token that gives a role there may be its own, and must not act elsewhere.
+		if first = cmp.Or(first, err); errors.Is(err, problem.New(problem.Unavailable, "")) && len(t.roles(tenant.TokenIssuer)) > 0 {
+			return err
+		}
+	}
+	return first
+}
+
+// accept makes c a caller of the tenant if the tenant's keys have signed the token, and it gives a role there.
+func (s *Service) accept(ctx context.Context, c *access.Caller, tenant *command.Tenant, t *token, conn *tls.ConnectionState) error {
 	cache, err := s.keyCacheOf(tenant)
 	if err != nil {
 		return err
@@ -72,21 +92,19 @@ func (s *Service) Authenticate(ctx context.Context, c *access.Caller, text strin
 	if err := t.validate(s.Now(), conn); err != nil {
 		return err
 	}
-	issuer, found := tenant.TokenIssuer, *c
-	if found.Roles = t.roles(issuer); len(found.Roles) == 0 {
+	issuer := tenant.TokenIssuer
+	if c.Roles = t.roles(issuer); len(c.Roles) == 0 {
 		return problem.New(problem.Forbidden, "the access token has no value in its claim %q that gives a role", issuer.Claim).
 			WithAdvice("assign a role at the identity provider; 'gatehouse client issuer' shows the mapping")
 	}
-	found.Client, found.Tenant, found.Test = clientID(tenant.Id, t.subject()), tenant.Id, tenant.Test
-	if err := s.enrol(ctx, found, t); err != nil {
-		return err
-	}
-	*c = found
+	c.Client, c.Tenant, c.Test = clientID(tenant.Id, t.subject()), tenant.Id, tenant.Test
 	return nil
 }
 
-// tenantOf returns the one tenant that accepts the token's issuer and audience. The token is not verified yet.
-func (s *Service) tenantOf(t *token) (*command.Tenant, error) {
+// tenantsOf returns the tenants that name the token's issuer and one of its audiences, in the order in which they may
+// accept it: real tenants before test tenants, and then the one that has had its audience longest. So no later setting
+// can take a token away from a tenant. The token is not verified yet.
+func (s *Service) tenantsOf(t *token) ([]*command.Tenant, error) {
 	var all []*command.Tenant
 	if err := s.State.View(func(v *state.View) (err error) { all, err = v.Tenants(); return err }); err != nil {
 		return nil, err
@@ -97,14 +115,14 @@ func (s *Service) tenantOf(t *token) (*command.Tenant, error) {
 			WithAdvice("compare it with 'gatehouse client issuer', character by character")
 	}
 	all = slices.DeleteFunc(all, func(row *command.Tenant) bool { return !t.Audience.Contains(row.TokenIssuer.Audience) })
-	switch len(all) {
-	case 0:
+	if len(all) == 0 {
 		return nil, invalid("the access token is for another audience (%.200q)", strings.Join(t.Audience, " ")).
 			WithAdvice("request a token for the audience that 'gatehouse client issuer' shows")
-	case 1:
-		return all[0], nil
 	}
-	return nil, invalid("the access token's audiences match more than one tenant").WithAdvice("request a token for one audience")
+	slices.SortStableFunc(all, func(a, b *command.Tenant) int {
+		return cmp.Or(cmp.Compare(a.Test, b.Test), cmp.Compare(state.AudienceClaimedNs(a.TokenIssuer), state.AudienceClaimedNs(b.TokenIssuer)))
+	})
+	return all, nil
 }
 
 // clientID returns the id of a subject's client. It is derived, so every node finds the client without an index.
@@ -113,12 +131,12 @@ func clientID(tenant, subject string) string {
 	return id.FromHash(id.Client, sha256.Sum256([]byte("gatehouse/token-client/1\x00"+tenant+"\x00"+subject)))
 }
 
-// enrol refuses a revoked client, and records a new one or a new role before it is used.
-func (s *Service) enrol(ctx context.Context, c access.Caller, t *token) error {
+// enrol refuses a revoked client, applies its limits, and records a new one or a new role before it is used.
+func (s *Service) enrol(ctx context.Context, c *access.Caller, t *token) error {
 	revoked := invalid("the access token's client was revoked").WithAdvice("use another client of the identity provider")
 	var row *command.Client
 	err := s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, c.Client); return err })
-	switch {
+	switch c.SetLimits(row); {
 	case err != nil && !errors.Is(err, state.ErrNotFound):
 		return err
 	case row.GetRevokedNs() != 0:
@@ -130,9 +148,9 @@ func (s *Service) enrol(ctx context.Context, c access.Caller, t *token) error {
 	for _, r := range c.Roles {
 		row.Roles = append(row.Roles, string(r))
 	}
-	e := proposal.Event(c, audit.ClientToken, "client", c.Client)
+	e := proposal.Event(*c, audit.ClientToken, "client", c.Client)
 	e.Facts = map[string]string{"roles": strings.Join(row.Roles, " ")}
-	a, err := s.Propose(ctx, c, command.Type_ENROL_TOKEN_CLIENT, &command.EnrolTokenClient{Client: row}, nil, e)
+	a, err := s.Propose(ctx, *c, command.Type_ENROL_TOKEN_CLIENT, &command.EnrolTokenClient{Client: row}, nil, e)
 	if state.Refusal(a.GetRefusal()) == state.NoClient {
 		return revoked
 	}

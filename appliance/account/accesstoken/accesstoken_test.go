@@ -278,7 +278,30 @@ func TestAudienceSelectsTheTenant(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	b.refuses(sign(jose.ES256, own, nil, b.payload(nil)), problem.Unauthorized, "not signed")
-	b.refuses(b.token(claims{"aud": []string{"api", "other"}}), problem.Unauthorized, "more than one tenant")
+}
+
+// A token for two tenants' audiences goes to the one whose keys have signed it. If both have those keys, it goes to the
+// one that had its audience first, whatever either changes later.
+func TestAnotherTenantCannotTakeAToken(t *testing.T) {
+	b := newBank(t)
+	both := claims{"aud": []string{"other", "api"}}
+	belongsTo := func(token, tenant string) {
+		t.Helper()
+		if c := b.accepts(token); c.Tenant != tenant {
+			t.Errorf("the token is of %s, want %s", c.Tenant, tenant)
+		}
+	}
+	b.Advance(time.Second)
+	own, n := newKey(""), b.settings("other")
+	n.Keys = keySet(own.Public())
+	b.set(kyctest.OtherBank, n)
+	belongsTo(b.token(both), kyctest.Bank)
+	belongsTo(sign(jose.ES256, own, nil, b.payload(both)), kyctest.OtherBank)
+
+	b.set(kyctest.OtherBank, b.settings("other"))
+	b.Advance(time.Second)
+	b.set(kyctest.Bank, b.settings("api"))
+	belongsTo(b.token(both), kyctest.Bank)
 }
 
 func TestRevocationEndsValidTokens(t *testing.T) {

@@ -215,11 +215,11 @@ func (s *Service) CreateTenant(ctx context.Context, c access.Caller, organisatio
 // CreateClient registers an API client without a branch in the caller's tenant.
 func (s *Service) CreateClient(ctx context.Context, c access.Caller, name string, roles []access.Role, certificate string,
 	idem *proposal.Idempotency) (*Enrolment, error) {
-	return s.CreateClientIn(ctx, c, name, "", roles, certificate, idem)
+	return s.CreateLimitedClient(ctx, c, name, Limits{}, roles, certificate, idem)
 }
 
-// CreateClientIn registers an API client whose sessions are counted under a branch.
-func (s *Service) CreateClientIn(ctx context.Context, c access.Caller, name, branch string, roles []access.Role, certificate string,
+// CreateLimitedClient registers an API client with a branch or limits.
+func (s *Service) CreateLimitedClient(ctx context.Context, c access.Caller, name string, limits Limits, roles []access.Role, certificate string,
 	idem *proposal.Idempotency) (*Enrolment, error) {
 	if again, err := s.replayResponse(c, idem); again != nil || err != nil {
 		return again, err
@@ -231,11 +231,11 @@ func (s *Service) CreateClientIn(ctx context.Context, c access.Caller, name, bra
 	if err != nil {
 		return nil, err
 	}
-	if client.Branch, err = s.checkBranch(branch); err != nil {
-		return nil, err
-	}
 	e := proposal.Event(c, audit.ClientCreate, "client", client.Id)
 	e.Facts = map[string]string{"roles": strings.Join(client.Roles, " ")}
+	if err := s.State.View(func(v *state.View) error { return limits.apply(v, client, e) }); err != nil {
+		return nil, err
+	}
 	made, err := s.enrolClient(ctx, c, command.Type_CREATE_CLIENT, &command.CreateClient{Client: client}, client, key, idem, e)
 	if certificate != "" && errors.Is(err, problem.New(problem.Exists, "")) {
 		p := problem.New(problem.Exists, "another client has a certificate with this key").WithField("certificate")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
+	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/egress/egresstest"
 	"gatehouse/appliance/base/problem"
 )
@@ -74,7 +75,7 @@ func TestForgedIDTokensAreRefused(t *testing.T) {
 		return func(payload []byte) string { return encode([]byte(`{"alg":"`+alg+`"}`)) + "." + encode(payload) + "." }
 	}
 	signIn := func(encode encoder, changes map[string]any) error {
-		d, err := w.BeginProviderSignIn(t.Context(), "", w.visitor().Origin, false)
+		d, err := w.BeginProviderSignIn(t.Context(), "", w.visitor().Origin, staff.PromptIfNeeded)
 		must(t, err)
 		asked, err := url.Parse(d.Location)
 		must(t, err)

@@ -121,6 +121,17 @@ func (s *Service) newProvider(t *command.Tenant, row *command.Provider) (one *pr
 	return one, err
 }
 
+// blindIndexes returns the indexes of a person and of their session at the provider. That of an empty name is nil.
+func (p *provider) blindIndexes(key *keys.Tenant, subject, sid string) (user, session []byte, err error) {
+	if subject != "" {
+		user, err = key.BlindIndex(externalIndex, []byte(p.row.Issuer+"\x00"+subject))
+	}
+	if sid != "" && err == nil {
+		session, err = key.BlindIndex(externalIndex, []byte("\x00"+p.row.Issuer+"\x00"+sid)) // no issuer begins with a zero byte
+	}
+	return user, session, err
+}
+
 func providerPlace(tenant string) keys.FieldLocation {
 	return keys.FieldLocation{Table: "providers", Field: "secret", Row: tenant, Version: 1}
 }
@@ -165,11 +176,11 @@ func (p *provider) exchangeCode(ctx context.Context, now func() time.Time, b aut
 	if err := of.read(token); err != nil {
 		return "", nil, p.explainError(err)
 	}
-	if !b.Again.IsZero() && of.AuthTime == 0 {
+	if !b.Again.IsZero() && of.AuthTime == 0 && !b.Anew {
 		return "", nil, problem.New(problem.ProviderFailed, "%s did not say when you signed in (auth_time)", p.row.Name).
 			WithAdvice("ask your administrator to add the claim auth_time to the ID token")
 	}
-	if !b.Again.IsZero() && time.Unix(of.AuthTime, 0).Before(b.Again.Add(-skewAllowed)) {
+	if !b.Again.IsZero() && of.AuthTime != 0 && time.Unix(of.AuthTime, 0).Before(b.Again.Add(-skewAllowed)) {
 		return "", nil, p.explainError(errors.New("the provider did not ask for a password again (auth_time)"))
 	}
 	if of.hasOverage(p.row.Claim) { // UserInfo does not have the groups either, and is on another host

@@ -82,6 +82,7 @@ func (s *Service) Authenticate(cookie string) (access.Caller, *Login, error) {
 			c.Roles = append(c.Roles, access.Role(r))
 		}
 	}
+	c.SetBranch(access.Branch{Label: u.Branch, Own: u.OwnBranch})
 	if now.UnixNano()-row.SeenNs > int64(activityInterval) {
 		s.uses.record(p, now)
 	}

@@ -36,11 +36,30 @@ type authRequest struct {
 	Verifier string    `json:"verifier"` // RFC 7636
 	Back     string    `json:"back"`     // redirect URI given to the provider
 	Again    time.Time `json:"again"`    // the user must authenticate after this time; zero accepts an existing session
+	// Anew means that the provider was asked for credentials because of a sign-out. It need not say when it got them.
+	Anew bool `json:"anew"`
 }
 
-// BeginProviderSignIn starts a sign-in at the tenant's identity provider. If again is set, the user must
-// authenticate even if already signed in there. Error: problem ProviderFailed.
-func (s *Service) BeginProviderSignIn(ctx context.Context, tenant, origin string, again bool) (*ProviderRedirect, error) {
+// Prompt says whether the identity provider must ask for credentials.
+type Prompt int
+
+// The prompts.
+const (
+	PromptIfNeeded     Prompt = iota // a session at the provider is enough
+	PromptAfterSignOut               // whoever is at the browser now may be somebody else
+	PromptStepUp                     // and the provider must prove that it has asked
+)
+
+// SignedOutError means that the provider has reused a session from before the user signed out. The sign-in must begin
+// again, with PromptAfterSignOut.
+type SignedOutError struct{ Tenant string }
+
+func (SignedOutError) Error() string {
+	return "the identity provider's session is older than the last sign-out"
+}
+
+// BeginProviderSignIn starts a sign-in at the tenant's identity provider. Error: problem ProviderFailed.
+func (s *Service) BeginProviderSignIn(ctx context.Context, tenant, origin string, prompt Prompt) (*ProviderRedirect, error) {
 	done, err := s.providers.acquire()
 	if err != nil {
 		return nil, err
@@ -52,8 +71,8 @@ func (s *Service) BeginProviderSignIn(ctx context.Context, tenant, origin string
 	}
 	b := authRequest{State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier(), Back: origin + ProviderPath}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(b.Nonce), oauth2.S256ChallengeOption(b.Verifier)}
-	if again { // OpenID Connect Core 1.0, 3.1.2.1
-		b.Again = s.Now()
+	if prompt != PromptIfNeeded { // OpenID Connect Core 1.0, 3.1.2.1
+		b.Again, b.Anew = s.Now(), prompt == PromptAfterSignOut
 		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "0"))
 	}
 	if one.row.FormPost {
@@ -71,6 +90,7 @@ type claims struct {
 	Email    string `json:"email"`
 	UPN      string `json:"upn"` // AD FS sends none of the other names by default
 	AuthTime int64  `json:"auth_time"`
+	Session  string `json:"sid"`
 	all      map[string]json.RawMessage
 }
 
@@ -161,16 +181,18 @@ func (s *Service) acceptCallback(ctx context.Context, from Visitor, one *provide
 			WithHeading(noAccess).
 			WithAdvice("ask your administrator for access")
 	}
-	return s.signInSubject(ctx, from, one, subject, of, roles)
+	return s.signInSubject(ctx, from, one, subject, of, roles, !b.Again.IsZero())
 }
 
-// signInSubject signs in the user with the given provider subject, creating the account if needed.
-func (s *Service) signInSubject(ctx context.Context, from Visitor, one *provider, subject string, of *claims, roles []string) (in *SignInResult, err error) {
+// signInSubject signs in the user with the given provider subject, creating the account if needed. prompted means
+// that the provider was told to ask for credentials.
+func (s *Service) signInSubject(ctx context.Context, from Visitor, one *provider, subject string, of *claims, roles []string,
+	prompted bool) (in *SignInResult, err error) {
 	key, err := s.Keys.Tenant(one.tenant.Id, one.tenant.Key)
 	if err != nil {
 		return nil, err
 	}
-	index, err := key.BlindIndex(externalIndex, []byte(one.row.Issuer+"\x00"+subject))
+	index, session, err := one.blindIndexes(key, subject, of.Session)
 	if err != nil {
 		return nil, err
 	}
@@ -189,6 +211,9 @@ func (s *Service) signInSubject(ctx context.Context, from Visitor, one *provider
 		if p.DisabledNs != 0 {
 			return nil, problem.New(problem.Forbidden, "your account was disabled").WithHeading(noAccess).WithAdvice("ask your administrator")
 		}
+		if !prompted && p.SignedOutNs != 0 && of.AuthTime*int64(time.Second) <= p.SignedOutNs {
+			return nil, SignedOutError{one.tenant.Id}
+		}
 		as := from.callerFor(p, access.ByProvider)
 		how := newUserUpdate(&command.SaveUser{EndLogins: !slices.Equal(p.Roles, roles), ProviderNs: one.row.CreatedNs})
 		if first {
@@ -205,7 +230,7 @@ func (s *Service) signInSubject(ctx context.Context, from Visitor, one *provider
 		if in, err = s.newLogin(p, how.SaveUser, access.ByProvider, false); err != nil {
 			return nil, err
 		}
-		how.Login.StrongNs = min(of.AuthTime*int64(time.Second), now.UnixNano())
+		how.Login.StrongNs, how.Login.ProviderSession = min(of.AuthTime*int64(time.Second), now.UnixNano()), session
 		if _, err = s.saveUser(ctx, as, p, how); !errors.Is(err, problem.New(problem.Busy, "")) && !errors.Is(err, problem.New(problem.Exists, "")) {
 			return in, err
 		}

@@ -108,7 +108,7 @@ func TestSignInByProvider(t *testing.T) {
 	w := found(t)
 	v := w.visitor()
 	p := provide(t, v.Origin)
-	_, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, false)
+	_, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, staff.PromptIfNeeded)
 	refused(t, err, problem.NotFound)
 	row := p.set(t, w, nil)
 	if strings.Contains(string(row.Secret), "shared") {
@@ -119,7 +119,7 @@ func TestSignInByProvider(t *testing.T) {
 	}
 	there := func(name string) (*staff.ProviderRedirect, url.Values) {
 		t.Helper()
-		d, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, false)
+		d, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, staff.PromptIfNeeded)
 		must(t, err)
 		return d, p.signIn(t, d.Location, name)
 	}
@@ -145,7 +145,7 @@ func TestSignInByProvider(t *testing.T) {
 	d, query = there("test-user2")
 	_, err = w.FinishProviderSignIn(t.Context(), v, d.Cookie, query)
 	refused(t, err, problem.Forbidden) // in no group that has a role
-	d, err = w.BeginProviderSignIn(t.Context(), "", v.Origin, true)
+	d, err = w.BeginProviderSignIn(t.Context(), "", v.Origin, staff.PromptStepUp)
 	must(t, err)
 	in2, err := w.FinishProviderSignIn(t.Context(), v, d.Cookie, p.signIn(t, d.Location, "test-user@127.0.0.1"))
 	must(t, err)
@@ -177,7 +177,7 @@ func TestSignInByProvider(t *testing.T) {
 	}{{-30 * time.Minute, false, false}, {-30 * time.Minute, true, false}, {30 * time.Minute, false, false},
 		{30 * time.Minute, true, true}, {24 * time.Hour, false, true}} {
 		w.pass(c.off)
-		d, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, c.again)
+		d, err := w.BeginProviderSignIn(t.Context(), "", v.Origin, map[bool]staff.Prompt{true: staff.PromptStepUp}[c.again])
 		must(t, err)
 		_, err = w.FinishProviderSignIn(t.Context(), v, d.Cookie, p.signIn(t, d.Location, "test-user@127.0.0.1"))
 		w.pass(-c.off)
@@ -212,7 +212,7 @@ func TestProvidersThatFail(t *testing.T) {
 		"https://" + closed: "connection refused", "https://127.0.0.2:1": "may not connect",
 	} {
 		(&idp{Issuer: issuer}).set(t, w, nil)
-		_, err := w.BeginProviderSignIn(t.Context(), "", w.visitor().Origin, false)
+		_, err := w.BeginProviderSignIn(t.Context(), "", w.visitor().Origin, staff.PromptIfNeeded)
 		var p *problem.Problem
 		if !errors.As(err, &p) || p.Kind != problem.ProviderFailed || !strings.Contains(p.Detail, want) {
 			t.Errorf("%s: %v", issuer, err)

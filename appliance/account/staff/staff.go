@@ -36,6 +36,7 @@ const (
 const (
 	LinkPath     = "/console/invite/" // followed by the invitation token
 	ProviderPath = "/console/provider"
+	LogoutPath   = ProviderPath + "/logout" // where the identity provider reports a sign-out
 	DemoPath     = "/console/demo"
 )
 

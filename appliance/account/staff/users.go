@@ -1,6 +1,7 @@
 package staff
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -37,6 +38,7 @@ type User struct {
 type Invitee struct {
 	Login, Name string // both optional; the user can choose Login later
 	Roles       []access.Role
+	Branch      access.Branch
 }
 
 // checkRoles checks that the caller may grant the roles, and returns them without duplicates.
@@ -91,6 +93,9 @@ func (s *Service) Invite(ctx context.Context, c access.Caller, n Invitee, idem *
 	}
 	e := proposal.Event(c, audit.UserCreate, "user", p.Id)
 	e.Facts = map[string]string{"roles": strings.Join(roles, " ")}
+	if err := s.setBranch(p, n.Branch, e); err != nil {
+		return nil, err
+	}
 	a, err := s.saveUser(ctx, c, p, &userUpdate{SaveUser: &command.SaveUser{}, idem: idem, events: []*command.Event{e}})
 	if errors.Is(err, problem.New(problem.Exists, "")) {
 		err = nameTakenError()
@@ -236,12 +241,41 @@ func (s *Service) ChangeRoles(ctx context.Context, c access.Caller, user string,
 		p.Roles = all
 		e := userChangeEvent(c, p.Id, "roles")
 		e.Facts["roles"] = strings.Join(all, " ")
-		return e, nil
+		return e, s.setBranch(p, access.Branch{Label: p.Branch, Own: p.OwnBranch}, e)
 	})
 	if err != nil {
 		return nil, err
 	}
 	return s.getUser(c, user)
+}
+
+// ChangeBranch sets the branch of a user's future sessions, and whether the user is limited to it. If own is nil, that
+// stays as it is.
+func (s *Service) ChangeBranch(ctx context.Context, c access.Caller, user, label string, own *bool) (*User, error) {
+	err := s.updateUserAsAdmin(ctx, c, user, nil, func(p *userRecord) (*command.Event, error) {
+		e := userChangeEvent(c, p.Id, "branch")
+		return e, s.setBranch(p, access.Branch{Label: label, Own: *cmp.Or(own, &p.OwnBranch)}, e)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s.getUser(c, user)
+}
+
+// setBranch checks a branch against the user's roles, and gives it to the user.
+func (s *Service) setBranch(p *userRecord, b access.Branch, e *command.Event) error {
+	return s.State.View(func(v *state.View) (err error) {
+		if b, err = b.Check(v, p.Roles); err != nil {
+			return err
+		}
+		if b.Own || p.OwnBranch {
+			b.AddTo(e)
+		}
+		if p.Branch, p.OwnBranch = b.Label, b.Own; b.Label == "" {
+			return nil
+		}
+		return access.RequireLimits(v, "a user's branch")
+	})
 }
 
 // Disable disables a user immediately on all nodes. The row is kept, because the audit log refers to it.

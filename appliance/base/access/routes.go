@@ -12,7 +12,7 @@ type Role string
 
 const (
 	PlatformAdmin Role = state.PlatformAdmin // manages the cluster: tenants, seal
-	TenantAdmin   Role = "tenant_admin"      // manages a tenant and its clients
+	TenantAdmin   Role = state.TenantAdmin   // manages a tenant and its clients
 	Operator      Role = "operator"          // runs verifications at a branch
 	Reviewer      Role = "reviewer"          // reviews evidence
 	Compliance    Role = "compliance"        // sees everything and can erase
@@ -60,6 +60,9 @@ func RolesFor(operation string) []Role {
 	panic("access: unknown operation " + operation)
 }
 
+// NewestVersion is the newest version of the API.
+const NewestVersion = 3
+
 // Authentication methods.
 const (
 	ByKey         = "key"
@@ -87,10 +90,14 @@ type Caller struct {
 	Request string   // request ID
 	Route   string   // method and path in the route table
 	Purpose string
-	First   bool   // the request names no API version, so it gets version 1 responses
+	First   bool   // the request names API version 1 or none
 	Test    string // purpose of a test tenant (state.SpecimenTenant, state.LoadTestTenant); empty in production
 	// Suspended is set if the caller's tenant is suspended.
 	Suspended bool
+	// OwnBranch is the branch to whose sessions the caller is limited; empty: it has no limit.
+	OwnBranch string
+	// MinVersion is the oldest API version that the caller's credential may use.
+	MinVersion int
 }
 
 // CanAccess reports whether the caller may use the route.

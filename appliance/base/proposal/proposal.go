@@ -258,7 +258,7 @@ func Refusal(r state.Refusal) error {
 	case state.TooManyHolds:
 		return problem.New(problem.Exists, "%d sessions of the person are on hold", state.MaxHolds).WithAdvice("put the person on hold")
 	case state.NoProposal:
-		return problem.New(problem.NoProposal, "these retention periods were never proposed, or the proposal was withdrawn")
+		return problem.New(problem.NoProposal, "these retention periods were never proposed, or the proposal was withdrawn or has lapsed")
 	case state.ProposalPending:
 		return problem.New(problem.ProposalPending, "other retention periods have already been proposed, or this proposal was already approved")
 	case state.TooManyClaims:
@@ -283,7 +283,7 @@ func Refusal(r state.Refusal) error {
 	case state.PolicyChanged:
 		return problem.New(problem.Busy, "somebody else has changed the active version in the meantime").WithAdvice("look at the active version, and try again")
 	case state.NoChange:
-		return problem.New(problem.NotFound, "no such change is awaiting approval by a second person")
+		return problem.New(problem.NotFound, "no such change is awaiting approval by a second person; it may have lapsed")
 	case state.OwnChange:
 		return problem.New(problem.SecondPerson,
 			"you cannot approve this change: the approver must not be its author, and needs a credential created before it was proposed").
@@ -382,6 +382,12 @@ func Refusal(r state.Refusal) error {
 			"the cluster's active version does not allow this, or a member does not support it: 'gatehouse cluster status' shows the versions")
 	case state.LastAdministrator:
 		return problem.New(problem.LastOne, "cannot remove the last platform_admin")
+	case state.LastTenantAdmin:
+		return problem.New(problem.LastOne, "cannot remove the tenant's last tenant_admin: nobody could manage its credentials any more").
+			WithAdvice("first create another: 'gatehouse client create --role tenant_admin', or invite a user and let them set up their sign-in")
+	case state.ProposalLapsed:
+		return problem.New(problem.NotFound, "the proposal has lapsed: it is older than %.0f hours, or its proposer has left", state.ProposalTTL.Hours()).
+			WithAdvice("propose the change again")
 	case state.SetUpAlready:
 		return problem.New(problem.SetUpAlready, "the setup code was already used")
 	case state.WrongSetupCode:

@@ -28,6 +28,7 @@ const (
 	ModelStep    Kind = "models"
 	Trust        Kind = "trust"
 	TenantAction Kind = "tenant" // the deletion or export of a tenant
+	BackupChange Kind = "backup" // a new target or recovery secret
 	SecondReview Kind = "second_review"
 	Acceptance   Kind = "acceptance" // of a customer who is a true match, such as a PEP
 	Reversal     Kind = "reversal"   // of a true match
@@ -46,6 +47,7 @@ type Request struct {
 	Retention *command.Retention
 	List      *command.List
 	Models    *command.Models
+	Backup    *command.BackupProposal
 	Session   string
 	Reasons   []string // of the session's case
 	// Tenant is the one that TenantAction is about.
@@ -95,7 +97,7 @@ func (s *Service) collect(ctx context.Context, c access.Caller, allCases bool) (
 		found.view = v
 		return cmp.Or(found.addPolicy(Rules, "getRules", "approveRules"), found.addPolicy(Settings, "getSettings", "approveSettings"),
 			found.addRetention(), found.addLists(s.store.Now().UnixNano()), found.addTrust(), found.addModels(),
-			found.addTenantActions(s.store.Now().UnixNano()), found.addCases(ctx, allCases))
+			found.addTenantActions(s.store.Now().UnixNano()), found.addBackup(s.store.Now().UnixNano()), found.addCases(ctx, allCases))
 	})
 }
 
@@ -189,6 +191,17 @@ func (c *collector) addTenantActions(nowNs int64) error {
 	return err
 }
 
+func (c *collector) addBackup(nowNs int64) error {
+	if !c.may("approveBackupChange") {
+		return nil
+	}
+	p, err := c.view.BackupProposal(nowNs)
+	if p != nil && p.ApprovedBy == nil {
+		c.add(Request{Kind: BackupChange, Backup: p}, p.By, p.AtNs, "approveBackupChange")
+	}
+	return err
+}
+
 // caseBatch is how many cases are decoded at a time, and how many of each queue Count reads.
 const caseBatch = 100
 
@@ -241,7 +254,7 @@ func (c *collector) addCase(row *command.Case) error {
 		return nil
 	}
 	judged, err := c.view.Judgements(row.Tenant, row.Subject)
-	if i := slices.IndexFunc(judged, func(j state.Judged) bool { return j.Reversal != nil }); i >= 0 {
+	if i := slices.IndexFunc(judged, func(j state.Judged) bool { return c.view.IsPending(row.Tenant, j.Reversal) }); i >= 0 {
 		c.add(about(Reversal), judged[i].Reversal.By, judged[i].Reversal.AtNs, "judgeHit")
 	}
 	return err

@@ -91,7 +91,7 @@ func checkReferences(name string, customers []list.Customer) error {
 		reference := norm.NFC.String(c.Reference)
 		if earlier := first[reference]; earlier == nil {
 			first[reference] = c
-		} else if !sameQuery(queryOf(earlier), queryOf(c)) || earlier.Company != c.Company {
+		} else if !sameQuery(queryOf(earlier), queryOf(c)) || !slices.Equal(earlier.Parties, c.Parties) {
 			return fileProblem(&list.Error{File: name, Line: c.Line,
 				Err: fmt.Errorf("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases",
 					earlier.Line, c.Reference)})

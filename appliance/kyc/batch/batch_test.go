@@ -393,6 +393,45 @@ func TestPartsOfARowAreScreened(t *testing.T) {
 	b.wantStates(rows, state.InReview)
 }
 
+// No row is clear while a listed name stands in it, whatever its column is called.
+func TestOtherNameColumns(t *testing.T) {
+	b := newBank(t, command.Version)
+	b.activate("watch", listed)
+	rows := b.screen("name,Joint Holder,Beneficial owner,contact,street\n"+
+		"Anna Berg,Viktor Drazenovic Kolobanov,,,\n"+
+		"Anna Berg,no,Viktor Drazenovic Kolobanov,,\n"+
+		"Anna Berg,,,Viktor Drazenovic Kolobanov,\n"+
+		"Anna Berg,Otto Berg,,Annelie Barkhuizen,Harbour Road 7\n", false)
+	b.want(rows, "result", "alert", "alert", "not screened", "clear")
+	b.wantText(rows[2], "note", "contact")
+	for file, want := range map[string]string{
+		"name,director first name,director last name\nAnna Berg,Viktor Drazenovic,Kolobanov":                               "alert",
+		"name,UBO surname,UBO given name,spouse surname,spouse given name\nAnna Berg,Lind,Eva,Kolobanov,Viktor Drazenovic": "alert",
+		"name,contact first name,contact last name\nAnna Berg,Viktor Drazenovic,Kolobanov":                                 "not screened",
+		"name,mailing name\nAnna Berg,Viktor Drazenovic Kolobanov":                                                         "not screened",
+		"name,maiden name\nViktor Drazenovic Berg,Kolobanov":                                                               "not screened",
+		"name,maiden name,director first name,director last name\nAnna Berg,Lind,Otto,Berg":                                "clear",
+	} {
+		if row := b.screen(file+"\n", false)[0]; row["result"] != want {
+			t.Errorf("%s: %v, want %s", file, row, want)
+		}
+	}
+}
+
+func TestWalletIsAnIdentifier(t *testing.T) {
+	const wallet = "1Q2TWHE3GMdB6BZKafqwxXtWAWgFt5Jvm3"
+	b := newBank(t, command.Version)
+	up, err := b.lists.NewUpload(b.officer)
+	b.must(err)
+	b.must(up.Add(t.Context(), "watch.csv", strings.NewReader("id,type,name,wallet\nw-1,person,Viktor Kolobanov,"+wallet+"\n")))
+	l, err := up.Import(t.Context(), "watch", nil, nil)
+	b.must(err)
+	_, err = b.lists.Activate(t.Context(), b.officer, "watch", l.Waiting.Id, nil)
+	b.must(err)
+	b.want(b.screen("name,wallet address\nAnna Berg,"+wallet+"\nAnna Berg,"+wallet[:30]+"zzzz\nAnna Berg,XBT "+wallet+"\n", false),
+		"result", "alert", "clear", "alert")
+}
+
 func TestNearHitIsShown(t *testing.T) {
 	b := newBank(t, command.Version)
 	b.activate("watch", listed)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"strings"
 
 	"gatehouse/appliance/base/subjectref"
 	"gatehouse/appliance/kyc/screening/list"
@@ -48,7 +49,7 @@ func (r *Run) blindIndexes(v *state.View, c *list.Customer) ([][]byte, error) {
 		return subjectref.BlindIndexes(v, r.tenant, c.Reference)
 	}
 	index, err := r.tenant.BlindIndex("subject_ref",
-		fmt.Appendf(nil, "\xff%q%q%q%q%q%s", c.Kind, c.Names, births(c), c.Nationalities, c.Documents, c.Company))
+		fmt.Appendf(nil, "\xff%q%q%q%q%q%s", c.Kind, c.Names, births(c), c.Nationalities, c.Documents, strings.Join(c.Parties, "\n")))
 	return [][]byte{index}, err
 }
 

@@ -1,6 +1,9 @@
 package batch
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,7 +32,7 @@ var (
 	status = regexp.MustCompile(`(?i)^((mr|mrs|ms|herr|frau|for|aka|the|late|estate of)(\.? |\.?$))+|,? (deceased|dec'?d|verstorben|minor|closed|dormant)\.?$`)
 )
 
-// rowQueries returns what a row is screened as: the row itself, the parts of its name, and its company.
+// rowQueries returns what a row is screened as: the row itself, the parts of its name, and the other parties.
 func rowQueries(c *list.Customer) []match.Query {
 	whole := queryOf(c)
 	all := []match.Query{whole}
@@ -45,8 +48,10 @@ func rowQueries(c *list.Customer) []match.Query {
 		}
 		all = addQueries(all, q)
 	}
-	if c.Company != "" {
-		all = addQueries(all, match.Query{Names: []string{c.Company}})
+	for _, party := range c.Parties {
+		for _, name := range append([]string{party}, splitName(party, "")...) {
+			all = addQueries(all, match.Query{Names: []string{name}})
+		}
 	}
 	return all
 }
@@ -132,4 +137,24 @@ func nameWords(names []string) []string {
 	return slices.DeleteFunc(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) }), func(word string) bool {
 		return len(word) < 2 || slices.Contains(strings.Fields("mr mrs ms dr and of the de al el bin van von ltd limited llc inc co gmbh ag sa"), word)
 	})
+}
+
+// checkUnread screens the cells of ignored columns that look like names, so that no row is clear although one of them
+// is listed. It raises no alert, because the column may name anybody, such as a bank or a member of staff.
+func (r *Run) checkUnread(ctx context.Context, c *row) error {
+	for _, cell := range c.Unread {
+		var queries []match.Query
+		for _, name := range append([]string{cell.Text}, splitName(cell.Text, "")...) {
+			queries = append(queries, match.Query{Names: []string{name}})
+		}
+		found, err := r.s.screening.Search(ctx, r.caller.Tenant, "", queries...)
+		if err != nil || found == nil {
+			return err
+		}
+		if found.Alerts() > 0 {
+			c.listedIn = cmp.Or(fmt.Sprintf("%.*s", maxHeader, cell.Header), "without a header")
+			return nil
+		}
+	}
+	return nil
 }

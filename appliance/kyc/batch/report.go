@@ -27,7 +27,7 @@ func (c *row) verdict() string {
 	switch {
 	case c.result.Alerts() > 0:
 		return resultAlert
-	case c.result.Missing != "":
+	case c.result.Missing != "", c.listedIn != "":
 		return resultNotScreened
 	}
 	return resultClear
@@ -114,6 +114,7 @@ func (c *row) note() string {
 		}
 	}
 	add(c.result.Missing != "", c.result.Missing)
+	add(c.listedIn != "", fmt.Sprintf("the ignored column %q may have a listed name: call it related party, and send the file again", c.listedIn))
 	add(c.renamed, "the name is wholly different from the one that an earlier file had for this reference")
 	add(c.unlikeVerified, "the name is wholly different from the one in this customer's verification")
 	add(c.PlaceholderBirth, "the date of birth is a placeholder, and was treated as unknown")

@@ -80,6 +80,8 @@ type row struct {
 
 	renamed        bool // the name shares no word with the record's
 	unlikeVerified bool // or with that of the customer's verifications
+	// listedIn is the header of an ignored column in which the row seems to name somebody who is listed.
+	listedIn string
 }
 
 // Rows returns the number of customers in the file, which is the number of rows in the result.
@@ -207,7 +209,7 @@ func (r *Run) screen(ctx context.Context, c *row) (err error) {
 	for {
 		if c.result, err = r.s.screening.Search(ctx, r.caller.Tenant, c.subject.GetId(), c.queries...); err == nil {
 			c.result = cmp.Or(c.result, &screening.Result{Missing: screening.NoList})
-			err = r.findStanding(ctx, c)
+			err = cmp.Or(r.findStanding(ctx, c), r.checkUnread(ctx, c))
 		}
 		if !errors.Is(err, screening.ErrLoading) {
 			break

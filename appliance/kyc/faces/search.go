@@ -1,5 +1,5 @@
-// Package faces has the use cases of a tenant's galleries: 1:N search, the blocklist, and
-// rebuilding and verifying a gallery. Package facesearch holds the galleries themselves.
+// Package faces has the use cases of a tenant's galleries: 1:N search, the blocklist, a customer's face on
+// file, and rebuilding and verifying a gallery. Package facesearch holds the galleries themselves.
 package faces
 
 import (

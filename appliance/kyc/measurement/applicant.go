@@ -11,7 +11,9 @@ import (
 
 	"gatehouse/appliance/kyc/personname"
 	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
+	"gatehouse/engine/face"
 )
 
 // ExpectedIdentity is the identity that the caller expects on the document. An empty field is not compared.
@@ -60,6 +62,53 @@ func (m *Measurements) WithKnownIdentity(k *KnownIdentity) *Measurements {
 	returning := *m
 	returning.known = k
 	return &returning
+}
+
+// KnownFace is the comparison of a returning customer's selfie with their face on file.
+type KnownFace struct {
+	Session string // that the face is from or, without one, the customer's last approved one
+	// Comparison is nil if no template or picture is left, or if Unreadable is set.
+	Comparison *face.Comparison
+	Threshold  float64
+	Source     string // what of the session was compared, in words
+	Unreadable bool   // a picture is kept, but cannot be read at present
+}
+
+// WithKnownFace returns a copy of m for a returning customer. k may be nil.
+func (m *Measurements) WithKnownFace(k *KnownFace) *Measurements {
+	returning := *m
+	returning.knownFace = k
+	return &returning
+}
+
+// addKnownFace adds the signal that keeps a stranger from becoming the face on file.
+func (m *Measurements) addKnownFace(l *signalList) {
+	switch k := m.knownFace; {
+	case k == nil:
+	case k.Unreadable:
+		l.addMeasured(ruleset.SameFace, 0, k.Threshold, false, 0).Note = "the customer's picture could not be read, so compare the faces yourself"
+	case k.Comparison == nil:
+		l.addMissing(ruleset.SameFace, ruleset.NotCompared)
+	case !k.Comparison.Match && m.work.selfie.defect != "": // no rule set approves such a selfie
+		l.addMissing(ruleset.SameFace, "the selfie's face is "+string(m.work.selfie.defect))
+	default:
+		c := k.Comparison
+		s := l.addMeasured(ruleset.SameFace, c.Similarity, k.Threshold, c.Similarity >= k.Threshold, 0)
+		s.FMR, s.Model, s.Note = &c.FMR, c.Model, "compared with the "+k.Source+" on file"
+	}
+}
+
+// earlierSession returns the session that a reviewer must compare a returning customer with, or "".
+func (m *Measurements) earlierSession(signals []engine.Signal) (session string) {
+	for _, s := range signals {
+		switch {
+		case s.Name == ruleset.SameFace && s.Status != engine.Passed && s.Note != ruleset.NotCompared, s.Name == ruleset.FaceOnFile && s.Status == engine.Failed:
+			return m.knownFace.Session
+		case s.Name == ruleset.SameIdentity && s.Status == engine.Failed:
+			session = m.known.Session
+		}
+	}
+	return session
 }
 
 // addApplicantSignals compares the document's holder with the expected identity and the identity on file. The

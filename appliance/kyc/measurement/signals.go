@@ -41,6 +41,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	attributes := Attributes(w.document, w.v.now())
 	added := &signalList{slices.Clone(r.Signals)}
 	m.addPresenceSignals(added)
+	m.addKnownFace(added)
 	added.signals = m.policy.Presence.Apply(m.policy.Reevaluate(added.signals, attributes), m.presence.Origin)
 	if level := ruleset.Presence(added.signals); level != ruleset.PresencePhoto {
 		r.Assurance.Presence = level
@@ -54,9 +55,7 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 	if r.Signals = added.signals; w.v.scope.hasDocument() {
 		r.Signals = m.policy.WithConnectorAnswers(r.Signals, m.answers)
 	}
-	if slices.ContainsFunc(r.Signals, func(s engine.Signal) bool { return s.Name == ruleset.SameIdentity && s.Status == engine.Failed }) {
-		r.EarlierSession = m.known.Session
-	}
+	r.EarlierSession = m.earlierSession(r.Signals)
 	rules := m.policy.Rules.WithAttributes(attributes).ForKind(w.v.scope.Kind)
 	if m.standalone {
 		rules = rules.WithoutGallery()

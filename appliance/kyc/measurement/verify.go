@@ -76,7 +76,7 @@ type Result struct {
 	Chip *ChipReport `json:"chip,omitempty"`
 	// Challenge lists the tries at the challenge.
 	Challenge []ChallengeTry `json:"challenge,omitempty"`
-	// EarlierSession is the session in which a returning customer had a different identity.
+	// EarlierSession is the session in which a returning customer had a different identity or face.
 	EarlierSession string `json:"-"`
 	Face           Face   `json:"face"`
 	// The 1:N search result, or nil without a gallery or a face.
@@ -211,11 +211,12 @@ func (v *Verifier) Verify(ctx context.Context, in Evidence) (*Result, error) {
 
 // Measurements holds the results of a verification that is measured but not yet decided.
 type Measurements struct {
-	work     *verification
-	result   Result
-	policy   *ruleset.Policy
-	known    *KnownIdentity
-	presence Presence
+	work      *verification
+	result    Result
+	policy    *ruleset.Policy
+	known     *KnownIdentity
+	knownFace *KnownFace
+	presence  Presence
 	// answers holds the signals of the tenant's connectors.
 	answers []engine.Signal
 	// standalone is set if there is no gallery, so that the rules about it do not apply.

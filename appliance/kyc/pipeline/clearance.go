@@ -3,6 +3,7 @@ package pipeline
 import (
 	"context"
 
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/store/command"
@@ -23,4 +24,23 @@ func (p *Pipeline) checkClearance(ctx context.Context, row *command.Session, out
 func heldReason() records.Reason {
 	return records.Reason{Rule: records.HeldRule, Signal: ruleset.NoHit, Outcome: state.InReview, Class: ruleset.Class(state.InReview),
 		Text: "this customer has an open screening alert or a true match from another verification, or shares an entry with a true match"}
+}
+
+// findListedFace returns the session of another person who is a true match and has the applicant's face, or "".
+func (p *Pipeline) findListedFace(v *verification) (match string, err error) {
+	if v.found == nil || !state.VerifiesPerson(v.session) {
+		return "", nil
+	}
+	err = p.store.State.View(func(s *state.View) (err error) {
+		match, err = s.FirstTrueMatch(v.session.Tenant, v.session.Subject, faces.Matching(&v.found.SearchResult, v.pack))
+		return err
+	})
+	return match, err
+}
+
+// listedFaceReason returns the reason of a session for which findListedFace has found somebody.
+func listedFaceReason() records.Reason {
+	r := heldReason()
+	r.Text = records.ListedFaceText
+	return r
 }

@@ -66,7 +66,13 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	if err != nil {
 		return err
 	}
-	if held {
+	var listedFace string
+	if came != state.Rejected {
+		if listedFace, err = p.findListedFace(v); err != nil {
+			return err
+		}
+	}
+	if held || listedFace != "" {
 		came, d.Outcome, d.Nearest = state.InReview, state.InReview, nil
 	}
 	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
@@ -83,6 +89,9 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	}
 	if held {
 		d.Reasons, cmd.Reasons = append(d.Reasons, heldReason()), append(cmd.Reasons, screening.HitReason)
+	}
+	if cmd.SameFaceAs = listedFace; listedFace != "" {
+		d.Reasons, cmd.Reasons = append(d.Reasons, listedFaceReason()), append(cmd.Reasons, state.ReasonSameFace)
 	}
 	if cmd.Alerts, err = r.Screening.AlertRecords(u, row.Id); err != nil {
 		return err
@@ -117,10 +126,11 @@ func (p *Pipeline) complete(ctx context.Context, v *verification) error {
 	switch {
 	case came == state.Approved:
 		cmd.SameAs, cmd.Delisted = found.SameAs, delisted
-	case held:
+	case held, listedFace != "":
 		if cmd.Triage, err = p.policies.HitTriage(row.Tenant, screening.HitReason); err != nil {
 			return err
 		}
+		cmd.Triage.Second = cmd.Triage.Second || policy.EncodeTriage(r.Triage).GetSecond()
 	case came == state.InReview:
 		cmd.Triage = policy.EncodeTriage(r.Triage)
 	}

@@ -8,14 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/facesearch"
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/engine/barcode/aadhaar"
 	"gatehouse/engine/document"
 	"gatehouse/store/command"
-	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -45,7 +43,11 @@ func (p *Pipeline) applyPolicy(ctx context.Context, v *verification) (err error)
 		if err != nil {
 			return err
 		}
-		m = m.WithKnownIdentity(known)
+		face, err := p.knownFace(ctx, v, subject)
+		if err != nil {
+			return err
+		}
+		m = m.WithKnownIdentity(known).WithKnownFace(face)
 	}
 	tries, err := p.store.ChallengeTries(v.session)
 	if err != nil {
@@ -160,66 +162,4 @@ func (p *Pipeline) countDocuments(row *command.Session, f *facesearch.Result, ow
 		}
 		return nil
 	})
-}
-
-// knownIdentity returns the identity with which a subject was last approved, or nil for a new customer. Only
-// the latest is used, so that a change of name is reviewed once.
-func (p *Pipeline) knownIdentity(tenant, subject string) (*measurement.KnownIdentity, error) {
-	sessions, err := p.store.SessionsOfPerson(tenant, subject)
-	if err != nil {
-		return nil, err
-	}
-	for _, session := range slices.Backward(sessions) {
-		k, err := p.approvedIdentity(tenant, session)
-		if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, keys.ErrErased) || errors.Is(err, state.ErrNotFound) {
-			continue // the session was erased meanwhile
-		}
-		if k != nil || err != nil {
-			return k, err
-		}
-	}
-	return nil, nil
-}
-
-// approvedIdentity returns the identity of an approved identity verification. It returns nil for any other
-// session, and for one whose document was neither read nor typed.
-func (p *Pipeline) approvedIdentity(tenant, session string) (*measurement.KnownIdentity, error) {
-	var row *command.Session
-	var result *command.Result
-	var reviewed *command.Case
-	err := p.store.State.View(func(v *state.View) (err error) {
-		if row, err = v.Session(tenant, session); err != nil || row.State != state.Approved || !state.VerifiesPerson(row) {
-			return err
-		}
-		if result, err = v.Result(tenant, session); err != nil {
-			return err
-		}
-		if reviewed, err = v.Case(tenant, session); errors.Is(err, state.ErrNotFound) {
-			return nil
-		}
-		return err
-	})
-	if err != nil || result == nil {
-		return nil, err
-	}
-	u, err := p.store.SubjectKey(tenant, row.Subject)
-	if err != nil {
-		return nil, err
-	}
-	d, err := records.OpenDocument(u, result)
-	if err != nil {
-		return nil, err
-	}
-	entered, err := records.OpenIdentities(u, reviewed)
-	if err != nil {
-		return nil, err
-	}
-	k := &measurement.KnownIdentity{Session: session, Read: d.UsableIdentity()}
-	for _, e := range entered {
-		k.Entered = append(k.Entered, measurement.ExpectedIdentity{Name: e.Name, Birth: e.Birth})
-	}
-	if k.Read == nil && k.Entered == nil {
-		return nil, nil
-	}
-	return k, nil
 }

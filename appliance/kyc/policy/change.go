@@ -1,11 +1,13 @@
 package policy
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"gatehouse/appliance/base/access"
@@ -102,7 +104,7 @@ func (k *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 	}
 	out := &Draft{}
 	var read *strictyaml.Document
-	recent := ""
+	var recent ruleset.Feature
 	switch kind {
 	case state.Rules:
 		var rules *ruleset.Rules
@@ -136,56 +138,41 @@ func (k *Manager) Check(ctx context.Context, c access.Caller, kind string, text 
 }
 
 // checkVersion refuses a document with a new setting until the cluster's upgrade is finalised. Nodes of an
-// earlier release could not read such settings, and would stop deciding for the tenant. recent, if not empty,
-// names a new signal or attribute that the rules use, which is refused for the same reason.
-func (k *Manager) checkVersion(document []byte, s *Settings, recent string) error {
+// earlier release could not read such settings, and would stop deciding for the tenant. recent
+// names the newest signal or attribute that the rules use, which is refused for the same reason.
+func (k *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feature) error {
 	var members map[string]json.RawMessage
 	if err := json.Unmarshal(document, &members); err != nil {
 		return err
 	}
+	has := func(path string) bool {
+		section, name, nested := strings.Cut(path, ".")
+		return !nested && members[section] != nil || nested && hasMember(members[section], name)
+	}
 	return k.State.View(func(v *state.View) error {
-		if _, ok := members["four_eyes"]; ok && !v.SupportsFourEyes() {
-			return problem.New(problem.ClusterState, "the four-eyes settings (four_eyes) cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave four_eyes out")
-		}
-		if recent != "" && !v.SupportsExpectedIdentity() {
-			return problem.New(problem.ClusterState, "rules cannot use %s before the cluster's upgrade is finalised", recent).
+		if recent.Since > v.Version() {
+			return problem.New(problem.ClusterState, "rules cannot use %s before the cluster's upgrade is finalised", recent.Name).
 				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or write a set with 'extends: default' that does not name it")
 		}
-		if _, ok := members["connectors"]; ok && !v.SupportsConnectors() {
+		if has("connectors") && !v.SupportsConnectors() {
 			return connector.CheckVersion(v)
 		}
-		if _, ok := members["require_chip"]; ok && !v.SupportsExpectedIdentity() {
-			return problem.New(problem.ClusterState, "a chip (require_chip) cannot be required before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave require_chip out")
-		}
-		if _, ok := members["minimum_presence"]; ok && !v.SupportsPresence() {
-			return problem.New(problem.ClusterState, "a minimum presence (minimum_presence) cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_presence out")
-		}
-		if s.namesDocumentsWithoutMRZ(members) && !v.SupportsExpectedIdentity() {
-			return problem.New(problem.ClusterState, "layouts and the type driving_licence cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave them out")
-		}
-		if _, ok := members["capture"]; (ok || s.subscribesTo(state.EventStaffAsked)) && !v.SupportsTickets() {
-			return problem.New(problem.ClusterState, "capture and the event %s cannot be set before the cluster's upgrade is finalised", state.EventStaffAsked).
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave them out")
-		}
-		if _, ok := members["reauthentication"]; ok && !v.SupportsKinds() {
-			return problem.New(problem.ClusterState, "reauthentication cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave reauthentication out")
-		}
-		if _, ok := members["discard"]; ok && !v.SupportsKinds() {
-			return problem.New(problem.ClusterState, "discard cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave discard out")
-		}
-		if hasMember(members["screening"], "require_rationale") && !v.SupportsScreeningHistory() {
-			return problem.New(problem.ClusterState, "screening.require_rationale cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave require_rationale out")
-		}
-		if _, ok := members["minimum_age"]; ok && !v.SupportsExpectedIdentity() {
-			return problem.New(problem.ClusterState, "a minimum age (minimum_age) cannot be set before the cluster's upgrade is finalised").
-				WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave minimum_age out")
+		for _, n := range []struct {
+			name  string
+			since uint64 // the command version of the release that brought it
+			used  bool   // although the document has no member of that name
+		}{
+			{"four_eyes", 5, false}, {"require_chip", 5, false}, {"minimum_presence", 5, false}, {"capture", 5, false}, {"reauthentication", 5, false},
+			{"discard", 5, false}, {"screening.require_rationale", 5, false}, {"minimum_age", 5, false},
+			{"layouts and the type driving_licence", 5, s.namesDocumentsWithoutMRZ(members)},
+			{"the event " + state.EventStaffAsked, 5, s.subscribesTo(state.EventStaffAsked)},
+			{"api", 6, false}, {"returning_customers", 6, false}, {"screening.second_person_for_exact_hits", 6, false},
+			{"screening.closed_to_operators", 6, false}, {"the kinds of a webhook", 6, bytes.Contains(members["webhooks"], []byte(`"kinds":`))},
+		} {
+			if n.since > v.Version() && (n.used || has(n.name)) {
+				return problem.New(problem.ClusterState, "%s cannot be set before the cluster's upgrade is finalised", n.name).
+					WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise', or leave " + n.name + " out")
+			}
 		}
 		return nil
 	})
@@ -205,7 +192,7 @@ func (k *Manager) convertWebhooks(c access.Caller, written *[]Webhook) (*command
 	}
 	out := &command.Webhooks{}
 	for _, w := range *written {
-		one, err := k.Webhooks.NewRow(c, w.URL, w.Events)
+		one, err := k.Webhooks.NewRow(c, w.URL, w.Events, w.Kinds)
 		if err != nil {
 			return nil, err
 		}
@@ -280,6 +267,7 @@ func (k *Manager) Change(ctx context.Context, c access.Caller, kind string, text
 	if kind == state.Settings {
 		p.Second, p.Without = d.Settings.Changes.Second, d.Settings.Screening.Without
 		p.CoolingOffHours, p.RefuseSameCreator = uint32(d.Settings.FourEyes.CoolingOffHours), d.Settings.FourEyes.RefuseSameCreator
+		p.SecondForExactHits = d.Settings.Screening.SecondForExactHits
 		for _, one := range d.Settings.Connectors {
 			p.Connectors = append(p.Connectors, one.Encode())
 		}

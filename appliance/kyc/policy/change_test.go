@@ -9,6 +9,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/ruleset"
 )
 
 // releasedSettings lists the members that release 0.3.0 can read.
@@ -48,14 +49,14 @@ func TestNewSettingsWaitForTheUpgrade(t *testing.T) {
 		for _, name := range slices.Backward(strings.Split(path, ".")) {
 			document = `{"` + name + `":` + document + `}`
 		}
-		if err := before.checkVersion([]byte(document), &Settings{}, ""); !errors.Is(err, problem.New(problem.ClusterState, "")) {
+		if err := before.checkVersion([]byte(document), &Settings{}, ruleset.Feature{}); !errors.Is(err, problem.New(problem.ClusterState, "")) {
 			t.Errorf("%s before the upgrade: got %v, want a refusal", path, err)
 		}
-		if err := after.checkVersion([]byte(document), &Settings{}, ""); err != nil {
+		if err := after.checkVersion([]byte(document), &Settings{}, ruleset.Feature{}); err != nil {
 			t.Errorf("%s after the upgrade: %v", path, err)
 		}
 	}
-	if err := before.checkVersion([]byte(`{"screening":{"required":[]}}`), &Settings{}, ""); err != nil {
+	if err := before.checkVersion([]byte(`{"screening":{"required":[]}}`), &Settings{}, ruleset.Feature{}); err != nil {
 		t.Errorf("a released member: %v", err)
 	}
 }

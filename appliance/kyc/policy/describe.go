@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/connector"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/screening/match"
@@ -100,7 +101,9 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"capture/return_url": fmt.Sprintf("at most %d bytes", maxReturnURL),
 		"capture/consent":    fmt.Sprintf("by language: `version`, and `text` of at most %d characters", maxConsent),
 
-		"webhooks":   fmt.Sprintf("at most %d, each with `url` and `events`: some of %s", state.MaxWebhooks, listValues(state.WebhookEventTypes())),
-		"connectors": connector.DescribeValues(),
+		"webhooks": fmt.Sprintf("at most %d, each with `url`, `events` (some of %s) and `kinds` (some of %s)", state.MaxWebhooks,
+			listValues(state.WebhookEventTypes()), listValues(state.WebhookKinds())),
+		"api/minimum_version": between(1, access.NewestVersion) + orZero,
+		"connectors":          connector.DescribeValues(),
 	}
 }

@@ -93,6 +93,8 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "reauthentication/max_attempts", Label: "Attempts at re-authentication", Inputs: period(state.DefaultMaxReauthentications, "in a row"),
 			Help: "After this many without an approval, the customer needs a full verification, or a reviewer must unlock them."},
 
+		{Path: "returning_customers/require_face_on_file", Label: "Require a face on file", Inputs: toggle,
+			Help: "A returning customer goes to review if no template, selfie or portrait is left to compare the new selfie with."},
 		{Section: "Minimum presence", Path: "minimum_presence/capture_link", Label: "With a capture link", Inputs: presence(ruleset.PresenceChallenge),
 			Help: "Below the minimum a session goes to review. The levels, weakest first: photo, attended (staff vouch for it), challenge."},
 		{Path: "minimum_presence/web", Label: "Consent on the website", Inputs: presence(ruleset.PresencePhoto), Help: remoteHelp},
@@ -121,6 +123,10 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 		{Path: "screening/require_rationale", Label: "Rationale in the API", Inputs: toggle,
 			Help: "The API refuses a judgement of an alert without a rationale. The console always asks for one."},
 
+		{Path: "screening/second_person_for_exact_hits", Label: "Four eyes for exact hits", Inputs: toggle,
+			Help: "If a sanctions entry has the customer's very name, two people must approve after it is judged false. Turning this off needs approval."},
+		{Path: "screening/closed_to_operators", Label: "Closed to operators", Inputs: toggle,
+			Help: "Operators cannot screen a name, and so cannot find out whether a customer is listed."},
 		{Section: "Data minimisation", Path: "discard/frames", Label: "Discard frames", Inputs: toggle,
 			Help: "Liveness frames are deleted once a session is approved or rejected, unless it is on hold."},
 		{Path: "discard/selfie", Label: "Discard the selfie", Inputs: toggle,
@@ -154,8 +160,11 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 				{Key: "text", Label: "Text", Kind: Prose}}},
 
 		{Section: "Integrations", Path: "webhooks", Label: "Fixed webhooks", Layout: Listed, Otherwise: "those that were added separately",
-			Help:   "If you list webhooks here, every change of the settings turns these on and all others off. A webhook with no event ticked receives all.",
-			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()}}},
+			Help: "If you list webhooks here, every change of the settings turns these on and all others off. A webhook with no event ticked receives all.",
+			Inputs: []Input{{Key: "url", Label: "URL", Kind: Text}, {Key: "events", Label: "Events", Kind: Several, Choices: state.WebhookEventTypes()},
+				{Key: "kinds", Label: "Kinds", Kind: Several, Choices: state.WebhookKinds()}}},
+		{Path: "api/minimum_version", Label: "Minimum API version", Inputs: period(1, ""),
+			Help: "Requests for an older version are refused. Version 1 tells operators the score and most suspicions."},
 		{Path: "connectors", Label: "Connectors", Layout: Listed, Otherwise: "none",
 			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",
 			Inputs: []Input{{Key: "name", Label: "Name", Kind: Text}, {Key: "url", Label: "URL", Kind: Text},

@@ -71,6 +71,7 @@ func TestEverySettingHasAField(t *testing.T) {
 func TestFormHoldsEveryValue(t *testing.T) {
 	const more = `minimum_age: 0
 reauthentication: {max_attempts: 3}
+api: {minimum_version: 2}
 minimum_presence: {capture_link: attended, branch: attended, paper: photo, phone: challenge, web: challenge, app: challenge}
 capture: {logo: AAAA, help: Call us, return_url: "https://bank.example/", consent: {de: {version: "3", text: "Ja.\nGern: #1"}}}
 require_chip: [{type: passport, issuers: [AUT]}]
@@ -123,7 +124,7 @@ func TestFormMistakes(t *testing.T) {
 		{"documents", nil, "tick at least one"},
 		{"review/reasons", policy.Rows{{"match", "1", ""}, {"match ", "2", ""}}, "has two rows"},
 		{"branding/texts", policy.Rows{{"en", "", "Hello"}}, "every row needs a reason"},
-		{"webhooks", policy.Rows{{"https://a.example", ""}, {"ftp://b", ""}}, "row 2: url must begin"},
+		{"webhooks", policy.Rows{{"https://a.example", "", ""}, {"ftp://b", "", ""}}, "row 2: url must begin"},
 	} {
 		text, err := form.Write([]byte("format: 1\n"), map[string]policy.Rows{c.path: c.rows})
 		if err == nil {

@@ -33,7 +33,7 @@ type Cluster interface{ Read(context.Context) error }
 // Webhooks validates and creates the tenants' webhooks.
 type Webhooks interface {
 	CheckAddress(string) error
-	NewRow(c access.Caller, address string, events []string) (*command.Webhook, error)
+	NewRow(c access.Caller, address string, events, kinds []string) (*command.Webhook, error)
 }
 
 // Config configures a Manager.
@@ -206,7 +206,8 @@ func wrapErrNewer(kind string, n uint64, err error) error {
 func (d *documents) policy(models *pack.Calibration) *Policy {
 	s, p := d.Settings, &Policy{documents: d}
 	p.Rules, p.Connectors, p.Presence = d.rules, s.connectorNames(), s.Presence
-	p.Admission = ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip)}
+	p.Admission = ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip),
+		RequiresFaceOnFile: s.ReturningCustomers.RequireFace}
 	p.Thresholds, p.Rates, p.Published, p.Model = ruleset.Thresholds{}, ruleset.Thresholds{}, ruleset.Thresholds{}, models.Match.EmbeddingID
 	p.Frozen = models.Match.Frozen != nil
 	var own ruleset.Thresholds
@@ -244,6 +245,15 @@ func (k *Manager) FPIR(tenant string) (float64, error) {
 	return pack.DefaultFPIR, nil
 }
 
+// MinimumAPIVersion returns the oldest API version that a tenant accepts, or 0 for any.
+func (k *Manager) MinimumAPIVersion(tenant string) (int, error) {
+	p, err := k.loadDocuments(tenant)
+	if err != nil {
+		return 0, err
+	}
+	return p.Settings.API.MinimumVersion, nil
+}
+
 // Screening returns a tenant's screening settings.
 func (k *Manager) Screening(tenant string) (screening.Settings, error) {
 	p, err := k.loadDocuments(tenant)
@@ -252,7 +262,7 @@ func (k *Manager) Screening(tenant string) (screening.Settings, error) {
 	}
 	s := &p.Settings.Screening
 	out := screening.Settings{Limit: time.Duration(s.Days) * 24 * time.Hour, Required: s.Required}
-	out.RequireRationale = s.RequireRationale
+	out.RequireRationale, out.ClosedToOperators = s.RequireRationale, s.ClosedToOperators
 	if s.AlertRate != nil {
 		out.AlertRate = *s.AlertRate
 	}
@@ -354,6 +364,7 @@ format: 1
 # minimum_age: 18               # a younger holder goes to review; 0: nobody does
 # reauthentication:
 #   max_attempts: 5             # failed attempts of one customer in a row
+# returning_customers: {require_face_on_file: true} # else a reviewer compares the faces
 # discard: {frames: true}       # deleted once a session is approved or rejected; also selfie
 # review:
 #   minutes: [5, 30, 240, 1440] # to decide a case, by its priority
@@ -364,10 +375,13 @@ format: 1
 #   required: [un, eu]          # while one is not in force, every customer goes to review
 #   without: [our-debtors]      # lists of your own that do not apply
 #   require_rationale: true     # the API refuses a judgement of a hit without one
+#   second_person_for_exact_hits: true # two people clear a sanctions hit on the very name
+#   closed_to_operators: true   # branches cannot screen a name
 #   alert_rate: 0.005           # customers who are a case although no list means them
 #   pep_alert_rate: 0.002       # the same for lists of exposed persons
+# api: {minimum_version: 2}     # version 1 tells branches the score and most suspicions
 # webhooks:                     # these and no others; left out: as 'gatehouse webhook' has them
-#   - {url: "https://branch.bank.example/hooks", events: [session.decided]}
+#   - {url: "https://branch.bank.example/hooks", events: [session.decided], kinds: [identity]}
 # connectors:                   # services of the bank that are asked about each customer; needs a second person
 #   - {name: registry, url: "https://registry.bank.example/check", send: [surname, given_names, birth_date]}
 # changes: {second_person: true} # two people must agree on other rules and settings

@@ -11,6 +11,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/connector"
@@ -54,6 +55,10 @@ type Settings struct {
 		// MaxAttempts is how many re-authentications of one customer may fail in a row; 0 means the default.
 		MaxAttempts int `json:"max_attempts"`
 	} `json:"reauthentication"`
+	ReturningCustomers struct {
+		// RequireFace sends a known customer to review if there is no face on file to compare the selfie with.
+		RequireFace bool `json:"require_face_on_file"`
+	} `json:"returning_customers"`
 	Review struct {
 		// Minutes is the deadline for a case, per priority. If empty, the defaults apply.
 		Minutes []int `json:"minutes"`
@@ -77,10 +82,18 @@ type Settings struct {
 		Without []string `json:"without"`
 		// RequireRationale makes the API refuse a judgement without a rationale.
 		RequireRationale bool `json:"require_rationale"`
+		// SecondForExactHits makes two people approve a customer whose exact sanctions hit was judged false.
+		SecondForExactHits bool `json:"second_person_for_exact_hits"`
+		// ClosedToOperators keeps operators from screening a name, which would tell them who is listed.
+		ClosedToOperators bool `json:"closed_to_operators"`
 		// These are the false alert rates per customer, which the matcher's table converts to scores.
 		AlertRate   *float64 `json:"alert_rate"`
 		ExposedRate *float64 `json:"pep_alert_rate"`
 	} `json:"screening"`
+	API struct {
+		// MinimumVersion is the oldest API version that the tenant's credentials may use; 0: any.
+		MinimumVersion int `json:"minimum_version"`
+	} `json:"api"`
 	// Webhooks replaces all of the tenant's webhooks. If nil, those set through the API remain.
 	Webhooks *[]Webhook `json:"webhooks"`
 	// Connectors are services inside the bank whose answers become signals.
@@ -102,7 +115,8 @@ type Settings struct {
 // Webhook is a URL that receives session events. Its secret never appears in a document.
 type Webhook struct {
 	URL    string   `json:"url"`
-	Events []string `json:"events"` // empty means all
+	Events []string `json:"events"` // empty means the default ones
+	Kinds  []string `json:"kinds"`  // of sessions; empty means all
 }
 
 // AcceptedDocument is an accepted document type, optionally limited to some issuers.
@@ -191,6 +205,9 @@ func (s *Settings) check(d *strictyaml.Document, around *Environment) {
 	}
 	if n := s.Reauthentication.MaxAttempts; n < 0 || n > maxReauthentications {
 		d.AddMistake("reauthentication/max_attempts", "max_attempts must be 1 to %d", maxReauthentications)
+	}
+	if n := s.API.MinimumVersion; n < 0 || n > access.NewestVersion {
+		d.AddMistake("api/minimum_version", "minimum_version must be 1 to %d", access.NewestVersion)
 	}
 	s.checkPresence(d)
 	s.checkReview(d)
@@ -299,6 +316,9 @@ func (s *Settings) checkWebhooks(d *strictyaml.Document, address func(string) er
 		at := fmt.Sprintf("webhooks/%d/", i)
 		if w.Events != nil && len(w.Events) == 0 {
 			d.AddMistake(at+"events", "events must name at least one event type; leave it out to receive all events")
+		}
+		if all := state.WebhookKinds(); w.Kinds != nil && (len(w.Kinds) == 0 || slices.ContainsFunc(w.Kinds, func(k string) bool { return !slices.Contains(all, k) })) {
+			d.AddMistake(at+"kinds", "kinds must be some of %s; leave it out for all", strings.Join(all, ", "))
 		}
 		if known[w.URL] {
 			d.AddMistake(at+"url", "another webhook has this url")

@@ -72,7 +72,7 @@ type Detail struct {
 	Chip *measurement.ChipReport `json:"chip,omitempty"`
 	// Challenge lists the tries at the challenge.
 	Challenge []measurement.ChallengeTry `json:"challenge,omitempty"`
-	// EarlierSession is the session in which a returning customer had a different identity.
+	// EarlierSession is the session in which a returning customer had a different identity or face.
 	EarlierSession string `json:"earlier_session,omitempty"`
 	// Outlines locates the document in its pictures. Results of earlier releases have none.
 	Outlines Outlines `json:"outlines,omitempty"`
@@ -201,3 +201,8 @@ func FormatSearch(g *measurement.ListResult) string {
 
 // FormatNumber formats a score or rate for the audit log.
 func FormatNumber(v float64) string { return strconv.FormatFloat(v, 'g', 6, 64) }
+
+// IsScreeningFinding reports whether a reason tells of a screening alert or a true match.
+func (r Reason) IsScreeningFinding() bool {
+	return r.Signal == ruleset.NoHit || ruleset.IsCategorySignal(r.Signal) || r.Rule == HeldRule
+}

@@ -13,6 +13,9 @@ import (
 // HeldRule is the rule of the reason with which a customer's screening history holds back an approval.
 const HeldRule = "screening.history"
 
+// ListedFaceText is the text of the reason state.ReasonSameFace.
+const ListedFaceText = "somebody with this face is a true match of a screening list"
+
 // NotScreened returns why the customer counted as not screened at the decision, or "". It goes by the signals, so
 // it holds for decisions of earlier releases too, and reveals nothing that was redacted from them.
 func (d *Decision) NotScreened() string {

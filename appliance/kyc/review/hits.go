@@ -23,7 +23,7 @@ type Judgement struct {
 
 // Judge records a judgement in a case that the caller has claimed. It returns all hits with their current
 // judgements. Judging a true match a false positive only proposes that, and ends the claim: a second person must
-// do the same.
+// do the same. A true match sends everybody else with its face to compliance.
 func (s *Service) Judge(ctx context.Context, c access.Caller, of string, j Judgement, idem *proposal.Idempotency) (*screening.Result, error) {
 	judgement, err := screening.ParseJudgement(j.Judgement)
 	if err != nil {
@@ -53,6 +53,11 @@ func (s *Service) Judge(ctx context.Context, c access.Caller, of string, j Judge
 	v := screening.Verdict{Subject: row.Subject, Session: row.Session, Judgement: judgement, Rationale: j.Rationale}
 	if v.Hits, err = j.selectHits(r); err != nil {
 		return nil, err
+	}
+	if judgement == screening.Same && s.SameFace != nil {
+		if v.SameFace, err = s.SameFace(ctx, c.Tenant, row.Subject); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.screening.Record(ctx, c, v, idem); errors.Is(err, problem.New(problem.NotClaimed, "")) {
 		return nil, s.claimError(c.Tenant, of)

@@ -3,6 +3,8 @@ package review
 import (
 	"slices"
 	"strings"
+
+	"gatehouse/store/state"
 )
 
 // ShortReasons returns the labels of reason codes, each once.
@@ -129,6 +131,10 @@ func ShortReason(code string) string {
 		return "Not screened"
 	case "screening.not_searched":
 		return "Screening incomplete"
+	case state.ReasonDoubted:
+		return "Approval doubted"
+	case state.ReasonSameFace:
+		return "Face of a true match"
 	case "screening.pep":
 		return "PEP alert"
 	case "selfie.blurred", "selfie.light", "selfie.too_small":
@@ -145,6 +151,10 @@ func ShortReason(code string) string {
 		return "Unexpected date of birth"
 	case "subject.changed":
 		return "Identity changed"
+	case "subject.other_face":
+		return "Face changed"
+	case "subject.not_compared":
+		return "No face on file"
 	case "subject.name_mismatch":
 		return "Unexpected name"
 	case "unjudged", "":

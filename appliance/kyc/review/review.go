@@ -29,6 +29,9 @@ import (
 
 // Service manages review cases. It is safe for concurrent use.
 type Service struct {
+	// SameFace returns the sessions of other people that have a person's face. If it is nil, nobody is searched for.
+	SameFace func(ctx context.Context, tenant, subject string) ([]string, error)
+
 	store     *records.Store
 	screening *screening.Service
 	policies  *policy.Manager

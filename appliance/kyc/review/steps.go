@@ -18,6 +18,7 @@ import (
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
+	"gatehouse/store/id"
 	"gatehouse/store/state"
 )
 
@@ -146,6 +147,11 @@ func (s *Service) Escalate(ctx context.Context, c access.Caller, of, note string
 // Reopen returns a decided case and its session to review. Only compliance can reopen its own cases.
 func (s *Service) Reopen(ctx context.Context, c access.Caller, of, note string, idem *proposal.Idempotency) (*Case, error) {
 	row, _, err := s.loadCase(c.Tenant, of)
+	if err != nil && id.Check(id.Case, of) == nil { // an approval by the rules gets its case now
+		if approved, none := s.store.Session(c.Tenant, id.WithKind(id.Session, of)); none == nil && approved.State == state.Approved {
+			row, err = &command.Case{Tenant: c.Tenant, Session: approved.Id, Subject: approved.Subject, Desk: state.QueueCompliance}, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -21,6 +21,8 @@ type Admission struct {
 	MinimumAge *int
 	// RequiresChip reports whether a type of document from an issuer must be proven by its chip. If it is nil, none must.
 	RequiresChip func(documentType, issuer string) bool
+	// RequiresFaceOnFile sends a returning customer to review if the selfie was not compared with a face on file.
+	RequiresFaceOnFile bool
 }
 
 // signals returns the admission signals for the attributes, or nil if the document was not read.
@@ -53,6 +55,18 @@ func (a Admission) withChipRequirement(signals []engine.Signal, of Attributes) [
 	}
 	return append(signals, boolSignal(ChipRequired, findSignal(signals, Chip).Status == engine.Passed))
 }
+
+// withFaceRequirement is like withChipRequirement for FaceOnFile.
+func (a Admission) withFaceRequirement(signals []engine.Signal) []engine.Signal {
+	signals = slices.DeleteFunc(signals, func(s engine.Signal) bool { return s.Name == FaceOnFile })
+	if compared := findSignal(signals, SameFace); a.RequiresFaceOnFile && compared.Name != "" {
+		return append(signals, boolSignal(FaceOnFile, compared.Note != NotCompared))
+	}
+	return signals
+}
+
+// NotCompared is the note of SameFace if nothing of the customer's face is left.
+const NotCompared = "not compared: no template, selfie or portrait of this customer is kept"
 
 func boolSignal(name string, holds bool) engine.Signal {
 	value, status := 0.0, engine.Failed

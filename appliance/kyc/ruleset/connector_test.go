@@ -27,7 +27,7 @@ func TestConnectorsInRules(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.FindRecentFeature(d.JSON) == "" {
+	if r.FindRecentFeature(d.JSON).Name == "" {
 		t.Error("release 0.3.0 would be given these rules")
 	}
 	// The settings have lost "credit", and have gained "registry" after the connectors were asked.

@@ -71,6 +71,8 @@ func Meanings() map[string]string {
 		Attempts:     "The face has not been tried with too many documents",
 		Reference:    "Only present as a failure: two people on file have the session's reference",
 		SameIdentity: "A returning customer has the name and the date of birth that are on file",
+		SameFace:     "A returning customer's selfie matches the face on file; unavailable if no template or picture of that is left",
+		FaceOnFile:   "A returning customer's selfie was compared with a face on file; only with `returning_customers.require_face_on_file`",
 
 		Lists:        "The tenant has an active screening list",
 		NoHit:        "No screening list raises an alert",

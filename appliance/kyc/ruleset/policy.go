@@ -36,7 +36,7 @@ func (p *Policy) Reevaluate(signals []engine.Signal, of Attributes) []engine.Sig
 	})
 	for i := range all {
 		name := all[i].Name
-		if name == ChallengePerson { // judged like the comparison with the portrait
+		if name == ChallengePerson || name == SameFace { // judged like the comparison with the portrait
 			all[i].Name = Match
 		}
 		if threshold, own := p.Thresholds[all[i].Name]; own {
@@ -49,7 +49,7 @@ func (p *Policy) Reevaluate(signals []engine.Signal, of Attributes) []engine.Sig
 			all = append(all, s)
 		}
 	}
-	return p.withChipRequirement(all, of)
+	return p.withFaceRequirement(p.withChipRequirement(all, of))
 }
 
 // applyThreshold re-evaluates a signal with the policy's threshold or, if a retired model measured it, with the

@@ -5,10 +5,21 @@ import (
 	"slices"
 )
 
-// FindRecentFeature returns a signal or attribute of release 0.4.0 that the set uses, or "". document is the
-// set's source, where cases and "without" may name signals too. Nodes of earlier releases cannot compile such
-// a set, and would stop deciding for the tenant.
-func (r *Rules) FindRecentFeature(document []byte) string {
+// Feature is a signal or attribute, with the command version of the release that brought it.
+type Feature struct {
+	Name  string
+	Since uint64
+}
+
+// FindRecentFeature returns the newest feature of the set, or zero if 0.3.0 had them all. document is the set's source,
+// where cases and "without" may name signals too. Nodes of earlier releases cannot compile such a set, and would stop
+// deciding for the tenant.
+func (r *Rules) FindRecentFeature(document []byte) Feature {
+	for _, signal := range []string{SameFace, FaceOnFile} {
+		if bytes.Contains(document, []byte(signal)) {
+			return Feature{signal, 6}
+		}
+	}
 	for _, signal := range []string{
 		PrintConfirmed, PrintLegible, Complete, Ghost, NotPhotocopy, Colour, NotScreen, Validity,
 		NotSpecimen, NotSampleName, MinimumAge, ExpectedName, ExpectedBirth, SameIdentity,
@@ -18,14 +29,14 @@ func (r *Rules) FindRecentFeature(document []byte) string {
 		Challenge, ChallengePerson, Attended, PresenceSufficient,
 	} {
 		if bytes.Contains(document, []byte(signal)) {
-			return signal
+			return Feature{signal, 5}
 		}
 	}
 	if len(r.Connectors()) > 0 || slices.ContainsFunc(r.examples, func(e Example) bool { return len(e.connectorSignals(nil)) > 0 }) {
-		return "a connector"
+		return Feature{"a connector", 5}
 	}
 	if i := slices.IndexFunc(r.rules, func(c compiledRule) bool { return !c.inherited && c.attribute != "" }); i >= 0 {
-		return r.rules[i].attribute
+		return Feature{r.rules[i].attribute, 5}
 	}
-	return ""
+	return Feature{}
 }

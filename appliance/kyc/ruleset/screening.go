@@ -2,7 +2,6 @@ package ruleset
 
 import (
 	"slices"
-	"strings"
 
 	"gatehouse/engine"
 )
@@ -20,11 +19,6 @@ const (
 	adverseMediaWords = " (adverse media)"
 	pepWords          = " (a politically exposed person)"
 )
-
-// WithoutCategory returns the text of a reason without the words that name an alert's category.
-func WithoutCategory(text string) string {
-	return strings.TrimSuffix(strings.TrimSuffix(text, adverseMediaWords), pepWords)
-}
 
 // IsCategorySignal reports whether a signal tells the category of an alert.
 func IsCategorySignal(name string) bool { return slices.Contains(categorySignals(), name) }

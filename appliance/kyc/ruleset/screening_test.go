@@ -59,7 +59,7 @@ cases:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := r.FindRecentFeature(source); got != ruleset.PEP {
+	if got := r.FindRecentFeature(source).Name; got != ruleset.PEP {
 		t.Errorf("nodes of 0.3.0 would get the set: %q", got)
 	}
 }

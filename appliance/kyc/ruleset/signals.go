@@ -82,6 +82,8 @@ const (
 	ExpectedName  = "subject.expected_name"  // measured if the session has an expected name
 	ExpectedBirth = "subject.expected_birth" // measured if the session has an expected date of birth
 	SameIdentity  = "subject.same_identity"  // a returning customer has the name and date of birth on file
+	SameFace      = "subject.same_face"      // a returning customer has the face on file
+	FaceOnFile    = "subject.face_on_file"   // there was one to compare; only if the settings require it
 )
 
 // Reference is the signal that the bank's reference identifies one person. It is only present if it fails.
@@ -206,6 +208,8 @@ func Signals() []Signal {
 		{Name: Attempts, Label: "Face not tried with several documents", Unit: "documents", AuditAction: audit.DuplicateSearch, Suspicious: true},
 		{Name: Reference, Label: "Reference of one person", Unit: Fact, AuditAction: audit.DuplicateSearch, Suspicious: true},
 		{Name: SameIdentity, Label: "Name and date of birth as on file", Unit: Fact, AuditAction: audit.DuplicateSearch, Suspicious: true},
+		{Name: SameFace, Label: "Face as on file", Unit: "cosine", AuditAction: audit.DuplicateSearch, Suspicious: true},
+		{Name: FaceOnFile, Label: "Face on file to compare", Unit: Fact, AuditAction: audit.DuplicateSearch},
 
 		{Name: Lists, Label: "Compared with the screening lists", Unit: Fact},
 		{Name: NoHit, Label: "On no screening list", Unit: "hits", AuditAction: audit.ScreeningPerform, Suspicious: true},

@@ -2,6 +2,7 @@ package ruleset_test
 
 import (
 	"encoding/json"
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -58,12 +59,13 @@ func TestTriageKnowsReasons(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules, err := os.ReadFile("default.json")
-	if err != nil {
+	rules, err1 := os.ReadFile("default.json")
+	mandatory, err2 := os.ReadFile("mandatory.json")
+	if err := errors.Join(err1, err2); err != nil {
 		t.Fatal(err)
 	}
 	for code, r := range data.Reasons {
-		if !strings.Contains(string(rules), `"reason": "`+code) && code != ruleset.PEPReason && code != ruleset.AdverseMediaReason {
+		if !strings.Contains(string(rules)+string(mandatory), `"reason": "`+code) && code != ruleset.PEPReason && code != ruleset.AdverseMediaReason {
 			t.Errorf("no rule has the reason %s", code)
 		}
 		if r.Priority < 1 || r.Priority > len(data.Minutes) {

@@ -16,6 +16,8 @@ const (
 	EntryRemoved  = "entry_removed" // or expired
 	EntryChanged  = "entry_changed"
 	OtherCustomer = "other_customer"
+	// ExactHit is no true match, but a false positive that the settings want a second person to confirm.
+	ExactHit = "exact_hit"
 )
 
 // EarlierMatch is a true match that both approvers of a case must know of.
@@ -33,6 +35,8 @@ func (m EarlierMatch) String() string {
 	switch m.Why {
 	case EntryRemoved:
 		since = "The entry was removed or has expired since."
+	case ExactHit:
+		return fmt.Sprintf("Entry %s on list %s has this customer's very name, and was judged a false positive on %s.", m.Entry, m.List, m.At.Format(time.DateOnly))
 	case OtherCustomer:
 		who, since = "Another customer", "Check whether this is the same person."
 	}
@@ -64,6 +68,9 @@ func (s *Service) EarlierMatches(ctx context.Context, tenant, subject string) (a
 		default:
 			add(m.Judged, EntryChanged)
 		}
+	}
+	for _, j := range held.Unconfirmed {
+		add(j, ExactHit)
 	}
 	for _, m := range own { // these still stand, but their hits appear unjudged
 		if m.hasChanged() && m.AcceptedIn == "" && s.KeepsHistory() {

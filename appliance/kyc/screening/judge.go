@@ -1,14 +1,18 @@
 package screening
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
+	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"
@@ -24,6 +28,7 @@ type Verdict struct {
 	Hits             []Hit
 	Judgement        string // Same or Other
 	Rationale        string
+	SameFace         []string // of a true match: the sessions of other people with the face
 }
 
 // ParseJudgement returns Same or Other for any accepted name of a judgement.
@@ -54,9 +59,15 @@ func (s *Service) Record(ctx context.Context, c access.Caller, v Verdict, idem *
 	if err != nil {
 		return err
 	}
-	p := &command.JudgeHits{Session: v.Session, Same: v.Judgement == Same}
+	p := &command.JudgeHits{Session: v.Session, Same: v.Judgement == Same, SameFace: v.SameFace}
 	if p.Hits, err = sealRecords(u, v.Session, v.Hits); err != nil {
 		return err
+	}
+	for i := range v.Hits {
+		p.Hits[i].Exact = v.Hits[i].isExactSanction()
+	}
+	if len(v.SameFace) > 0 {
+		e.Facts["same_face"] = strconv.Itoa(len(v.SameFace))
 	}
 	if v.Rationale != "" {
 		if p.Rationale, err = SealNote(u, v.Session, v.Rationale); err != nil {
@@ -184,6 +195,15 @@ func (s *Service) subjectKey(tenant, subject string) (*keys.Subject, error) {
 		return nil, proposal.Refusal(state.SubjectErased)
 	}
 	return t.Subject(row.Id, row.Key)
+}
+
+// isExactSanction reports whether a sanctions entry has the customer's document number, or every word of the name and
+// nothing that speaks against it.
+func (h *Hit) isExactSanction() bool {
+	differs := func(p Part) bool {
+		return !slices.Contains([]match.MatchType{match.Same, match.Script, match.Fits, match.Common, match.SameYear}, p.How)
+	}
+	return cmp.Or(h.Category, Sanctions) == Sanctions && (h.Score >= 0.995 || len(h.Parts) > 0 && !slices.ContainsFunc(h.Parts, differs)) // shown as 1.00
 }
 
 // sum returns the hash of the hit's entry.

@@ -99,6 +99,11 @@ func (s *Service) ScreenName(ctx context.Context, c access.Caller, q NameRequest
 	if err := s.Cluster.Read(ctx); err != nil {
 		return nil, nil, err
 	}
+	if settings, err := s.settings(c.Tenant); err != nil {
+		return nil, nil, err
+	} else if settings.ClosedToOperators && !c.HasRole(access.Reviewer) && !c.HasRole(access.Compliance) {
+		return nil, nil, problem.New(problem.Forbidden, "the settings let only reviewers and compliance screen a name (screening.closed_to_operators)")
+	}
 	if r, err = s.search(ctx, c.Tenant, "", &q, query); err != nil {
 		return nil, nil, err
 	}

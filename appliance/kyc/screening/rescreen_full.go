@@ -96,11 +96,14 @@ func (s *Service) FullRescreening(ctx context.Context, c access.Caller) (FullRes
 	return s.loadFullRescreening(c.Tenant)
 }
 
+// matcherSince is the command version of the release that brought the current matcher.
+const matcherSince = 5
+
 // loadFullRescreening returns none before the upgrade is finalised, because some nodes may still have the
 // earlier matcher. A release with a new matcher therefore needs a new command version.
 func (s *Service) loadFullRescreening(tenant string) (f FullRescreening, err error) {
 	err = s.State.View(func(v *state.View) error {
-		if v.Version() < command.Version {
+		if v.Version() < matcherSince {
 			later, err := v.FullRescreening(tenant, matcherVersion())
 			f.AwaitsFinalising = later != nil && later.FinishedNs == 0
 			return err

@@ -13,6 +13,8 @@ type Settings struct {
 	Required []string      // lists that must be active for a screening to be complete
 	// RequireRationale refuses a judgement without a rationale. The console always asks for one.
 	RequireRationale bool
+	// ClosedToOperators refuses a manual search by anybody but reviewers and compliance.
+	ClosedToOperators bool
 	// PEPRate and AlertRate are the false alert rates per customer, for PEP lists and all other lists.
 	PEPRate, AlertRate float64
 }

@@ -83,7 +83,7 @@ func (s *Service) Find(ctx context.Context, c access.Caller, q Query) (found []*
 		}
 		for _, row := range rows {
 			last = row.Id
-			if !q.matches(row) || state.IsMonitoring(row) && !q.wantsMonitoring(c) {
+			if !q.matches(row) || !c.Reaches(row) || state.IsMonitoring(row) && !q.wantsMonitoring(c) {
 				continue
 			}
 			if found = append(found, row); len(found) == q.Limit {

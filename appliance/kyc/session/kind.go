@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
@@ -33,7 +34,7 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 	if err := s.requireKinds("a session cannot be of the kind "+r.Kind, "use the kind identity"); err != nil || r.Kind != state.KindReauthentication {
 		return err
 	}
-	if len(known) == 0 {
+	if len(known) == 0 || s.isOnlyMonitored(tenant, known[0].Id) {
 		return problem.New(problem.NoFaceOnFile, "no customer has this reference; they were never verified here, or were erased").WithField("subject_ref")
 	}
 	if err := s.checkFaceOnFile(tenant, known[0].Id); err != nil {
@@ -49,6 +50,15 @@ func (s *Service) checkKind(tenant string, r Request, known []*command.Subject) 
 			return proposal.Refusal(state.TooManyAttempts)
 		}
 		return err
+	})
+}
+
+// isOnlyMonitored reports whether a person has nothing but a monitoring record, of which a branch must not learn.
+func (s *Service) isOnlyMonitored(tenant, subject string) bool {
+	all, _ := s.store.SessionsOfPerson(tenant, subject) // checkFaceOnFile meets the same error
+	return len(all) > 0 && !slices.ContainsFunc(all, func(id string) bool {
+		row, err := s.store.Session(tenant, id)
+		return err != nil || !state.IsMonitoring(row)
 	})
 }
 

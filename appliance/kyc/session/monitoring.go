@@ -18,7 +18,7 @@ import (
 // could tell from its state that there is an alert.
 func checkVisible(c access.Caller, row *command.Session) error {
 	switch {
-	case state.IsMonitoring(row) && !IsStaff(c):
+	case state.IsMonitoring(row) && !IsStaff(c), !c.Reaches(row):
 		return proposal.Refusal(state.NoSession)
 	case c.First && (row.State == state.Monitored || row.State == state.Unmonitored):
 		return problem.New(problem.NotFound, "the session is a monitoring record, whose state version 1 of the API does not have").

@@ -27,7 +27,11 @@ const withheld = "withheld"
 // mustRedact reports whether suspicions in a session are hidden from the caller. A session
 // that the rules approved, and that is still approved without a review, has none.
 func mustRedact(c access.Caller, x *Session) bool {
-	return !IsStaff(c) && !c.First && x.Decision != nil && (x.State != state.Approved || x.Decision.Outcome != state.Approved || len(x.Votes) > 0)
+	return !IsStaff(c) && !c.First && x.Decision != nil && !isApprovedByRules(x)
+}
+
+func isApprovedByRules(x *Session) bool {
+	return x.State == state.Approved && x.Decision.Outcome == state.Approved && len(x.Votes) == 0
 }
 
 // redact removes from a session whatever would tell the caller which suspicion there is.
@@ -35,59 +39,76 @@ func redact(c access.Caller, x *Session) *Session {
 	if IsStaff(c) || x.Decision == nil {
 		return x
 	}
+	redactScreening(x)
 	if c.First {
 		return redactForFirstVersion(x)
 	}
 	d := x.Decision
-	d.Nearest, x.Votes = nil, RedactVotes(x.Votes)
 	for i, s := range d.Signals {
 		if ruleset.ConnectorOf(s.Name) != "" { // what the bank's services know of a customer is for staff
 			d.Signals[i].Value, d.Signals[i].Note = nil, ""
 		}
 	}
-	// An accepted true match fails the signal of its category although the session is approved.
-	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return ruleset.IsCategorySignal(s.Name) })
 	if !mustRedact(c, x) {
 		return x
 	}
-	if d.Outcome == state.Approved { // only screening revokes an approval, so it must look like any other review
-		if d.Outcome = state.InReview; len(d.Reasons) == 0 {
-			d.Reasons = []records.Reason{{Outcome: state.InReview, Class: ruleset.NeedsReview}}
-		}
-	}
 	d.Score = nil // it is computed mostly from the face match and liveness
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return ruleset.RevealsSuspicion(s.Name) })
-	x.Session = proto.CloneOf(x.Session)
 	d.Reasons, x.Reasons = redactReasons(d.Reasons, x.Reasons, d.Outcome, func(r records.Reason) bool {
 		return r.Signal == "" || ruleset.RevealsSuspicion(r.Signal)
 	})
 	return x
 }
 
+// redactScreening makes a session look as it would without screening findings, in every API version. If they alone
+// explain the outcome, one general reason takes their place.
+func redactScreening(x *Session) {
+	d, approved := x.Decision, isApprovedByRules(x)
+	x.Session, x.Votes, d.Nearest = proto.CloneOf(x.Session), RedactVotes(x.Votes), nil
+	if x.Case != "" { // only screening lets another case decide a session
+		x.Case = state.CaseID(x.Id)
+	}
+	// An accepted true match fails the signal of its category although the session is approved.
+	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool {
+		return ruleset.IsCategorySignal(s.Name) || s.Name == ruleset.NoHit && !approved
+	})
+	codes := append(x.Reasons, make([]string, len(d.Reasons))...) // sessions of 0.2.0 may have none
+	reasons := []records.Reason{}
+	x.Reasons = nil
+	for i, r := range d.Reasons {
+		if !r.IsScreeningFinding() {
+			reasons, x.Reasons = append(reasons, r), append(x.Reasons, codes[i])
+		}
+	}
+	if d.Reasons = reasons; approved {
+		return
+	}
+	if d.Outcome == state.Approved { // only screening revokes an approval, so it must look like any other review
+		d.Outcome = state.InReview
+	}
+	if len(reasons) == 0 {
+		d.Reasons, x.Reasons = []records.Reason{withheldReason(d.Outcome)}, []string{withheld}
+	}
+}
+
+func withheldReason(outcome string) records.Reason {
+	r := records.Reason{Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}
+	if outcome == state.Rejected {
+		r.Outcome, r.Class = state.Rejected, ruleset.Reject
+	}
+	return r
+}
+
 // redactForFirstVersion leaves a client of the first API version the suspicions that it has always seen, but hides
-// the categories of alerts, true matches, what connectors say and what is wrong with a chip or a challenge.
+// what connectors say, and what is wrong with a chip, a challenge or a returning customer's face.
 func redactForFirstVersion(x *Session) *Session {
 	d := x.Decision
 	isHidden := func(signal string) bool {
-		isNewSuspicion := (strings.HasPrefix(signal, ruleset.Chip) || ruleset.IsPresenceSignal(signal)) && ruleset.RevealsSuspicion(signal)
-		return ruleset.IsCategorySignal(signal) || ruleset.ConnectorOf(signal) != "" || isNewSuspicion && d.Outcome != state.Approved
+		isNew := strings.HasPrefix(signal, ruleset.Chip) || ruleset.IsPresenceSignal(signal) || signal == ruleset.SameFace
+		return ruleset.ConnectorOf(signal) != "" || isNew && ruleset.RevealsSuspicion(signal) && d.Outcome != state.Approved
 	}
 	d.Signals = slices.DeleteFunc(d.Signals, func(s engine.Signal) bool { return isHidden(s.Name) })
-	if d.Nearest != nil && slices.ContainsFunc(d.Nearest.Changes, func(c ruleset.Change) bool { return isHidden(c.Signal) }) {
-		d.Nearest = nil
-	}
-	x.Session = proto.CloneOf(x.Session)
-	d.Reasons, x.Reasons = redactReasons(d.Reasons, x.Reasons, d.Outcome, func(r records.Reason) bool {
-		return isHidden(r.Signal) || r.Rule == records.HeldRule
-	})
-	for i := range d.Reasons {
-		if d.Reasons[i].Text = ruleset.WithoutCategory(d.Reasons[i].Text); state.IsHitReason(x.Reasons[i]) {
-			x.Reasons[i] = ruleset.HitReason
-		}
-	}
-	if slices.ContainsFunc(x.Votes, func(v *command.Step) bool { return v.Reason == state.ReasonMatchAccepted }) {
-		x.Votes = RedactVotes(x.Votes)
-	}
+	d.Reasons, x.Reasons = redactReasons(d.Reasons, x.Reasons, d.Outcome, func(r records.Reason) bool { return isHidden(r.Signal) })
 	return x
 }
 
@@ -95,7 +116,6 @@ func redactForFirstVersion(x *Session) *Session {
 // one, because their number, class and position would each identify the suspicion. It
 // returns the reasons with their codes, which select the texts for the customer.
 func redactReasons(all []records.Reason, codes []string, outcome string, isHidden func(records.Reason) bool) ([]records.Reason, []string) {
-	codes = append(slices.Clone(codes), make([]string, len(all))...) // sessions of 0.2.0 may have none
 	shown, shownCodes, worst := []records.Reason{}, []string{}, -1
 	for i, r := range all {
 		if !isHidden(r) {
@@ -107,10 +127,10 @@ func redactReasons(all []records.Reason, codes []string, outcome string, isHidde
 	if worst < 0 {
 		return shown, shownCodes
 	}
-	r, code, at := records.Reason{Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}, withheld, len(shown)
+	r, code, at := withheldReason(state.InReview), withheld, len(shown)
 	// Only a screening hit turns a rejection into a review, so that must not show.
 	if all[worst].Outcome == state.Rejected && outcome == state.Rejected {
-		r.Outcome, r.Class, at = state.Rejected, ruleset.Reject, 0
+		r, at = withheldReason(state.Rejected), 0
 	}
 	if all[worst].Class == r.Class { // the tenant may have written its own text for the customer
 		r.Customer, code = all[worst].Customer, codes[worst]

@@ -21,7 +21,6 @@ func TestSuspicionsLookAlike(t *testing.T) {
 	want := &records.Decision{Outcome: state.InReview, Signals: []engine.Signal{{Name: ruleset.Century}},
 		Reasons: []records.Reason{century, {Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}}}
 	for name, reasons := range map[string][]records.Reason{
-		"screening hit":       {century, hit},
 		"printed text":        {reason(ruleset.Print, state.InReview, ruleset.NeedsReview), century},
 		"liveness":            {century, reason(ruleset.Liveness, state.InReview, ruleset.Retake)},
 		"two suspicions":      {century, reason(ruleset.Unique, state.InReview, ruleset.NeedsReview), hit},
@@ -67,7 +66,7 @@ func TestRedactVotes(t *testing.T) {
 	}
 }
 
-func TestFirstVersionSeesNoCategoryOrConnector(t *testing.T) {
+func TestFirstVersionSeesNoScreeningOrConnector(t *testing.T) {
 	const connector = ruleset.ConnectorPrefix + "credit"
 	x := redact(access.Caller{Roles: []access.Role{access.Operator}, First: true}, &Session{
 		Session: &command.Session{State: state.Approved, Reasons: []string{ruleset.PEPReason, "bank.pep", "connector.failed", ruleset.HitReason}},
@@ -76,10 +75,9 @@ func TestFirstVersionSeesNoCategoryOrConnector(t *testing.T) {
 			Reasons: []records.Reason{{Signal: ruleset.NoHit, Text: "listed (a politically exposed person)"}, {Rule: "bank.pep", Signal: ruleset.PEP},
 				{Signal: connector}, {Rule: records.HeldRule, Signal: ruleset.NoHit}},
 			Signals: []engine.Signal{{Name: ruleset.Match}, {Name: ruleset.NoHit}, {Name: ruleset.PEP}, {Name: ruleset.Sanctions}, {Name: connector}}}})
-	want := &records.Decision{Outcome: state.InReview, Signals: []engine.Signal{{Name: ruleset.Match}, {Name: ruleset.NoHit}},
-		Reasons: []records.Reason{{Signal: ruleset.NoHit, Text: "listed"},
-			{Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}}}
-	if !reflect.DeepEqual(x.Decision, want) || x.Reasons[0] != ruleset.HitReason || len(x.Votes) != 1 || x.Votes[0].Reason != "same_person" {
+	want := &records.Decision{Outcome: state.InReview, Signals: []engine.Signal{{Name: ruleset.Match}},
+		Reasons: []records.Reason{{Rule: withheld, Outcome: state.InReview, Class: ruleset.NeedsReview, Text: "reviewers can see why"}}}
+	if !reflect.DeepEqual(x.Decision, want) || x.Reasons[0] != withheld || len(x.Votes) != 1 || x.Votes[0].Reason != "same_person" {
 		t.Errorf("%+v with codes %q and votes %v", x.Decision, x.Reasons, x.Votes)
 	}
 }

@@ -90,6 +90,9 @@ func explainLaterHit(x *Session) {
 	if x.State != state.Approved && len(d.Reasons) == 0 && slices.ContainsFunc(x.Reasons, state.IsHitReason) {
 		d.Reasons = []records.Reason{{Rule: string(state.ListChanged), Signal: ruleset.NoHit, Outcome: state.InReview, Class: ruleset.NeedsReview,
 			Text: "a screening list that changed after the decision names somebody who could be this person"}}
+		if slices.Equal(x.Reasons, []string{state.ReasonSameFace}) {
+			d.Reasons[0].Rule, d.Reasons[0].Text = records.HeldRule, records.ListedFaceText
+		}
 	}
 }
 
@@ -125,7 +128,7 @@ func (s *Service) List(ctx context.Context, c access.Caller, after string, limit
 			return nil, err
 		}
 		for _, row := range rows {
-			if after = row.Id; !state.IsMonitoring(row) {
+			if after = row.Id; !state.IsMonitoring(row) && c.Reaches(row) {
 				found = append(found, row)
 			}
 		}

@@ -37,6 +37,7 @@ func BranchLabel(name string) string {
 // Report returns the figures of the caller's tenant. It locks the state for one interval or branch at a time,
 // so that verifications go on meanwhile; today's parts may therefore differ by those that end during the call.
 func (s *Service) Report(ctx context.Context, c access.Caller, q Query) (*Report, error) {
+	q.Branch = cmp.Or(q.Branch, c.OwnBranch)
 	span, err := q.resolve(s.store.Now())
 	if err != nil {
 		return nil, err
@@ -47,6 +48,9 @@ func (s *Service) Report(ctx context.Context, c access.Caller, q Query) (*Report
 	r := &Report{Query: span.Query}
 	if err := s.store.State.View(func(v *state.View) error { return r.describe(v, c.Tenant, span) }); err != nil {
 		return nil, err
+	}
+	if c.OwnBranch != "" {
+		r.BranchNames, r.StoredBytes = []string{c.OwnBranch}, 0
 	}
 	if q.Branch != "" && !slices.Contains(r.BranchNames, q.Branch) {
 		return nil, badValue("branch", "there is no branch %.70q: use the label of an API client, or leave it out for all branches", q.Branch)
@@ -107,11 +111,17 @@ func (r *Report) describe(v *state.View, tenant string, span span) error {
 		return err
 	}
 	r.BranchNames = v.CountedBranches(tenant)
-	for _, c := range clients {
-		if c.Branch != "" {
-			r.BranchNames = append(r.BranchNames, c.Branch)
-		}
+	users, err := v.Users(tenant, "", math.MaxInt)
+	if err != nil {
+		return err
 	}
+	for _, c := range clients {
+		r.BranchNames = append(r.BranchNames, c.Branch)
+	}
+	for _, u := range users {
+		r.BranchNames = append(r.BranchNames, u.Branch)
+	}
+	r.BranchNames = slices.DeleteFunc(r.BranchNames, func(name string) bool { return name == "" })
 	slices.Sort(r.BranchNames)
 	r.BranchNames = slices.Compact(r.BranchNames)
 	usage, err := v.Usage(tenant)

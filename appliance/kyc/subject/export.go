@@ -22,6 +22,7 @@ import (
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -163,11 +164,11 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	}
 	var result *command.Result
 	err = s.store.State.View(func(v *state.View) (err error) { result, err = v.Result(tenant, row.Id); return err })
-	if errors.Is(err, state.ErrNotFound) {
-		return r, nil
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, state.ErrNotFound) {
 		return nil, err
+	}
+	if r.State, err = s.stateWithoutScreening(u, row, result); err != nil || result == nil {
+		return r, err
 	}
 	b, err := u.Open(records.Place("results", "detail", row.Id), result.Detail)
 	if err != nil {
@@ -179,6 +180,32 @@ func (s *Service) exportRecord(tenant, session string) (*sessionExport, error) {
 	}
 	r.Document = seen.Document.Values()
 	return r, nil
+}
+
+// stateWithoutScreening returns the state that a session would have if screening had found nothing. The export goes to
+// the customer, who must not learn of an alert. result may be nil.
+func (s *Service) stateWithoutScreening(u *keys.Subject, row *command.Session, result *command.Result) (string, error) {
+	switch {
+	case state.IsMonitoring(row) && row.MonitoringEndedNs != 0:
+		return state.Unmonitored, nil
+	case state.IsMonitoring(row):
+		return state.Monitored, nil
+	case result == nil:
+		return row.State, nil
+	}
+	var held bool
+	if err := s.store.State.View(func(v *state.View) (err error) { held, err = v.IsOnlyHeldByScreening(row); return err }); err != nil || held {
+		return state.Approved, err
+	}
+	d, err := records.OpenDecision(u, row, result)
+	if err != nil {
+		return "", err
+	}
+	rejects := func(r records.Reason) bool { return r.Outcome == state.Rejected && !r.IsScreeningFinding() }
+	if row.State == state.InReview && slices.ContainsFunc(d.Reasons, records.Reason.IsScreeningFinding) && slices.ContainsFunc(d.Reasons, rejects) {
+		return state.Rejected, nil // an alert turns a rejection into a review
+	}
+	return row.State, nil
 }
 
 func (s *Service) exportEvidence(ctx context.Context, z *zip.Writer, name string, of *sessionExport) error {

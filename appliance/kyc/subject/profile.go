@@ -25,8 +25,10 @@ type Profile struct {
 	Damaged     bool
 	AllSessions []string // oldest first
 	OpenCases   []*command.Case
-	Holds       []*command.Hold
-	Periods     *command.Periods // of retention; nil if nothing is deleted automatically
+	// RejectedAsListed is set if a reviewer has rejected the person as listed, with or without a judged alert.
+	RejectedAsListed bool
+	Holds            []*command.Hold
+	Periods          *command.Periods // of retention; nil if nothing is deleted automatically
 }
 
 // Profile returns the file on a person. It records the access in the audit log before it returns.
@@ -80,6 +82,9 @@ func (p *Profile) readStanding(v *state.View) error {
 			return err
 		case c.State == state.CaseOpen || c.State == state.CaseWaiting:
 			p.OpenCases = append(p.OpenCases, c)
+		case c.State == state.CaseDecided:
+			votes := state.Votes(c)
+			p.RejectedAsListed = p.RejectedAsListed || len(votes) > 0 && votes[len(votes)-1].Reason == state.ReasonListed
 		}
 	}
 	retention, err := v.Retention(p.Tenant)

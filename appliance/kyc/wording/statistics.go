@@ -17,7 +17,8 @@ func FraudSignal(name string) string {
 		ruleset.PossibleFace: "Faces clearly differ", ruleset.Match: "Face match below the threshold", ruleset.NoAttack: "Print, screen or mask",
 		ruleset.Liveness: "Liveness not confirmed", ruleset.Unique: "Face on file as another customer", ruleset.NotListed: "Blocklist match",
 		ruleset.Attempts: "Several documents tried", ruleset.Reference: "Ambiguous reference", ruleset.SameIdentity: "Identity changed",
-		ruleset.NoHit: "Screening hit, any list", ruleset.Sanctions: "Sanctions hit", ruleset.PEP: "PEP hit", ruleset.AdverseMedia: "Adverse media hit",
+		ruleset.SameFace: "Face changed",
+		ruleset.NoHit:    "Screening hit, any list", ruleset.Sanctions: "Sanctions hit", ruleset.PEP: "PEP hit", ruleset.AdverseMedia: "Adverse media hit",
 		ruleset.OwnList: "Hit on the bank's own list",
 	}[name], "Check failed: "+ruleset.Label(name))
 }

@@ -52,6 +52,9 @@ func (a *Archiver) Enable(ctx context.Context, c access.Caller, t Targets, secre
 	if err := a.checkPicturesFetched(ctx, slot, both[slot], t); err != nil {
 		return nil, err
 	}
+	if err := a.requireApprovalToEnable(ctx, c, both[slot], t, secret); err != nil {
+		return nil, err
+	}
 	row, unasked, err := a.prepareArchive(ctx, t, secret, both[slot])
 	if err != nil {
 		return nil, problem.New(problem.BadValue, "cannot write the backup to these targets: %v",

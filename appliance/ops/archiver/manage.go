@@ -96,6 +96,13 @@ func (a *Archiver) ChangeSecret(ctx context.Context, c access.Caller, secretText
 	if err != nil {
 		return err
 	}
+	receiver, err := secret.Receiver()
+	if err != nil {
+		return err
+	}
+	if err := a.requireApproval(ctx, c, &command.BackupProposal{Receiver: receiver.Public()}); err != nil {
+		return err
+	}
 	rows := make([]*command.Backup, len(all))
 	for i, w := range all {
 		if rows[i], err = w.addSecret(ctx, secret); err != nil {

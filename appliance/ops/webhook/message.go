@@ -1,10 +1,12 @@
 package webhook
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
 	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // TypeTest is the type of a message that only tests a webhook.
@@ -20,7 +22,7 @@ type message struct {
 type messageData struct {
 	Session   string `json:"session,omitempty"`
 	State     string `json:"state,omitempty"`
-	Kind      string `json:"kind,omitempty"`      // set unless it is an identity verification
+	Kind      string `json:"kind,omitempty"`      // of the session; a test event has none
 	Cancelled bool   `json:"cancelled,omitempty"` // the state stays expired, because receivers name no API version
 	Outcome   string `json:"outcome,omitempty"`
 	Case      string `json:"case,omitempty"`    // set if the session has a review case
@@ -45,7 +47,11 @@ func assuranceOf(n *command.Notice) assurance {
 }
 
 func encodeMessage(of *command.Tenant, n *command.Notice) ([]byte, error) {
+	kind := n.Kind
+	if n.Session != "" { // the state leaves out the usual kind
+		kind = cmp.Or(kind, state.KindIdentity)
+	}
 	return json.Marshal(message{n.Type, time.Unix(0, n.AtNs).UTC(),
-		messageData{Session: n.Session, State: n.State, Kind: n.Kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
+		messageData{Session: n.Session, State: n.State, Kind: kind, Cancelled: n.Cancelled, Outcome: n.Outcome, Case: n.Case, Test: of.Test != "",
 			Assurance: assuranceOf(n)}})
 }

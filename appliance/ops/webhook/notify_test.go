@@ -74,7 +74,7 @@ func TestBody(t *testing.T) {
 	body := string(r.all()[0].body)
 	before, rest, _ := strings.Cut(body, `"timestamp":"2`)
 	_, after, _ := strings.Cut(rest, `Z"`)
-	if before != `{"type":"session.failed",` || after != `,"data":{"session":"ses_1","state":"failed"}}` {
+	if before != `{"type":"session.failed",` || after != `,"data":{"session":"ses_1","state":"failed","kind":"identity"}}` {
 		t.Error(body)
 	}
 }

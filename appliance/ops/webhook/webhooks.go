@@ -26,15 +26,16 @@ type Webhook struct {
 	Secret  string // set only in the response that creates it
 }
 
-// Add adds a webhook to the caller's tenant. It receives the given event types, or all if types is empty.
-func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, types []string, idem *proposal.Idempotency) (*Webhook, error) {
+// Add adds a webhook to the caller's tenant. It receives the given event types, or the default ones if types is empty,
+// about the given kinds of session, or all if kinds is empty.
+func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, types, kinds []string, idem *proposal.Idempotency) (*Webhook, error) {
 	if again, err := proposal.LookupReplay(n.State, c.Client, idem); again != nil || err != nil {
 		return n.replayResponse(c, again, err)
 	}
-	if err := cmp.Or(n.CheckAddress(address), checkTypes(types)); err != nil {
+	if err := cmp.Or(n.CheckAddress(address), checkTypes(types), n.checkKinds(kinds)); err != nil {
 		return nil, err
 	}
-	w, secret, err := n.newRow(c, address, types)
+	w, secret, err := n.newRow(c, address, types, kinds)
 	if err != nil {
 		return nil, err
 	}
@@ -49,9 +50,10 @@ func (n *Notifier) Add(ctx context.Context, c access.Caller, address string, typ
 }
 
 // newRow builds a webhook's row with a new secret, without storing it.
-func (n *Notifier) newRow(c access.Caller, address string, types []string) (w *command.Webhook, secret string, err error) {
+func (n *Notifier) newRow(c access.Caller, address string, types, kinds []string) (w *command.Webhook, secret string, err error) {
 	now := n.Now()
-	w = &command.Webhook{Id: id.New(id.Webhook, now, n.Rand), Tenant: c.Tenant, Url: address, Types: types, CreatedBy: c.Client, CreatedNs: now.UnixNano()}
+	w = &command.Webhook{Id: id.New(id.Webhook, now, n.Rand), Tenant: c.Tenant, Url: address, Types: types, Kinds: kinds, CreatedBy: c.Client,
+		CreatedNs: now.UnixNano()}
 	secret, sealed, err := n.newSecret(c, w.Id)
 	w.Secrets = []*command.Secret{{Sealed: sealed}}
 	return w, secret, err
@@ -59,8 +61,8 @@ func (n *Notifier) newRow(c access.Caller, address string, types []string) (w *c
 
 // NewRow builds the row of a webhook that is added through the settings. Its secret is never shown, but
 // another one can be added.
-func (n *Notifier) NewRow(c access.Caller, address string, types []string) (*command.Webhook, error) {
-	w, _, err := n.newRow(c, address, types)
+func (n *Notifier) NewRow(c access.Caller, address string, types, kinds []string) (*command.Webhook, error) {
+	w, _, err := n.newRow(c, address, types, kinds)
 	return w, err
 }
 
@@ -115,6 +117,18 @@ func checkTypes(types []string) error {
 	return nil
 }
 
+func (n *Notifier) checkKinds(kinds []string) error {
+	for i, k := range kinds {
+		if !slices.Contains(state.WebhookKinds(), k) || slices.Contains(kinds[:i], k) {
+			return problem.New(problem.BadValue, "kinds must be some of %s, each once", strings.Join(state.WebhookKinds(), ", ")).WithField("kinds")
+		}
+	}
+	if len(kinds) == 0 {
+		return nil
+	}
+	return n.State.View(func(v *state.View) error { return access.RequireLimits(v, "the kinds of a webhook") })
+}
+
 // loadWebhook returns a webhook and its tenant's row.
 func (n *Notifier) loadWebhook(tenant, webhook string) (*Webhook, *command.Tenant, error) {
 	w, owner := &Webhook{}, (*command.Tenant)(nil)
@@ -163,12 +177,13 @@ func (n *Notifier) Webhook(ctx context.Context, c access.Caller, webhook string)
 	return w, err
 }
 
-// Change sets a webhook's URL and event types. Pending events go to the new URL.
-func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, types []string) (*Webhook, error) {
-	if err := cmp.Or(n.CheckAddress(address), checkTypes(types)); err != nil {
+// Change sets a webhook's URL, event types and kinds. Pending events go to the new URL.
+func (n *Notifier) Change(ctx context.Context, c access.Caller, webhook, address string, types, kinds []string) (*Webhook, error) {
+	if err := cmp.Or(n.CheckAddress(address), checkTypes(types), n.checkKinds(kinds)); err != nil {
 		return nil, err
 	}
-	return n.proposeChange(ctx, c, &command.ChangeWebhook{Webhook: webhook, Url: address, Types: types}, changeEvent(c, webhook, "changed", address))
+	return n.proposeChange(ctx, c, &command.ChangeWebhook{Webhook: webhook, Url: address, Types: types, Kinds: kinds},
+		changeEvent(c, webhook, "changed", address))
 }
 
 // DropSecret removes the older of a webhook's two secrets.

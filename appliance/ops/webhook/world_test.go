@@ -217,7 +217,7 @@ func (r *receiver) of(session string) string {
 
 func (w *world) add(n *webhook.Notifier, url string, types ...string) *webhook.Webhook {
 	w.t.Helper()
-	h, err := n.Add(w.t.Context(), admin(), url, types, nil)
+	h, err := n.Add(w.t.Context(), admin(), url, types, nil, nil)
 	must(w.t, err)
 	return h
 }

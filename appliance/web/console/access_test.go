@@ -65,7 +65,7 @@ func TestNobodySignedIn(t *testing.T) {
 			t.Errorf("%s without a login: %d %s", r.Operation, a.code, a.page)
 		}
 	}
-	if open != 14 {
+	if open != 15 {
 		t.Errorf("%d routes are open to everybody", open)
 	}
 	// The API rejects the cookie, and the console rejects an API key.

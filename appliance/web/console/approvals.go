@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/kyc/approval"
 	"gatehouse/appliance/kyc/models"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -166,6 +167,9 @@ func (v *requestContext) describeChangeRequest(a *ui.Approval, r *approval.Reque
 		}
 	case approval.TenantAction:
 		describeTenantRequest(a, r)
+	case approval.BackupChange:
+		a.Title, a.Icon, a.Link = "Backup", "key", "/console/backup"
+		a.Text = toSentence(archiver.DescribeProposal(r.Backup)) + " Approve it with: gatehouse backup approve " + r.Backup.Id
 	case approval.ModelStep:
 		s, err := v.Migration.Status(v.ctx())
 		if err != nil {

@@ -84,7 +84,8 @@ func (v *requestContext) caseSummary(c *review.Case, s *session.Session) (*ui.Ca
 		Source: v.actorName(s.CreatedBy), State: caseBadge(c, s), Priority: int(c.Triage.GetPriority()), Queue: queueName(c.Desk),
 		Decision: decisionView(s.Decision), Seen: caseRevision(c), NotScreened: slices.Contains(c.Reasons, review.NotScreened),
 		HasLink: s.Ticket != nil, Presence: missingPresence(s.Session),
-		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlsoDecides: c.Followers, MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
+		Kind: kindView(s.Kind), Monitoring: c.Monitoring, AlsoDecides: c.Followers, SameFaceAs: c.SameFaceAs,
+		MayNote: v.Reviews.CanAssign(), Steps: v.activity(c, s)}
 	if p.Decision != nil {
 		p.Attempt = len(c.Before) + 1
 	}

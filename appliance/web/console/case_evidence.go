@@ -50,6 +50,9 @@ func (v *requestContext) addEvidence(p *ui.Case, s *session.Session, c *review.C
 	}
 	applicant := &facesOf{Session: s, purpose: v.who.Purpose, role: "Applicant", who: records.Identity(p.Identity)}
 	applicant.who.Name = p.Name
+	if err := v.addEarlierSessions(p, applicant, seen, c); err != nil {
+		return nil, err
+	}
 	if err := v.addSimilarPersons(p, applicant, seen); err != nil {
 		return nil, err
 	}
@@ -109,8 +112,7 @@ func appendDistinct(shown, typed string) string {
 	return shown + "; " + typed
 }
 
-// addSimilarPersons adds the people on file whose faces resemble the applicant's. The first who has a picture is
-// shown at the top of the page.
+// addSimilarPersons adds the people on file whose faces resemble the applicant's.
 func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen *resultDetail) error {
 	found := seen.Likeness
 	if found == nil {
@@ -120,7 +122,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 	if found.Applicants != nil {
 		attempts = measurement.ListResult{Threshold: found.Applicants.Threshold, Candidates: found.EarlierAttempts()}
 	}
-	numbered, beside := len(p.Pictures)+len(p.Earlier), map[string]bool{} // show each person once, however many sessions they have
+	beside := map[string]bool{} // show each person once, however many sessions they have
 	for _, list := range []struct {
 		name string
 		measurement.ListResult
@@ -135,7 +137,7 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 		}
 		shown := 0
 		for _, one := range list.Candidates {
-			if shown == maxSimilarFaces || beside[one.Person()] {
+			if shown == maxSimilarFaces || beside[one.Person()] || one.ID == p.SameFaceAs {
 				continue
 			}
 			other, theirs, err := v.compareCandidate(one, seen)
@@ -147,20 +149,55 @@ func (v *requestContext) addSimilarPersons(p *ui.Case, applicant *facesOf, seen 
 			}
 			beside[one.Person()], shown = true, shown+1
 			other.List, other.Similarity = list.name, fmt.Sprintf("%.2f", one.Similarity)
-			if theirs != nil {
-				theirs.role = list.name
-				other.Pictures = uncropped(pictureViews(theirs.Session.Session, v.who.Purpose, 1), numbered+1)
-				other.Pictures = slices.DeleteFunc(other.Pictures, func(p ui.Picture) bool { return !strings.Contains(p.Path, "/"+state.SlotFront+"?") })
-				numbered += len(other.Pictures)
-				pairs := applicant.pairsWith(theirs, similarityScale(one.Similarity, list.Threshold, ui.Badge{Text: "Above threshold", Tone: "warn"}))
-				if len(p.Pairs) == 0 {
-					p.Pairs = pairs
-				} else if len(pairs) > 0 {
-					other.Pair = &pairs[0]
-				}
-			}
-			p.Others = append(p.Others, *other)
+			addOther(p, applicant, other, theirs, similarityScale(one.Similarity, list.Threshold, ui.Badge{Text: "Above threshold", Tone: "warn"}))
 		}
+	}
+	return nil
+}
+
+// addOther puts another session beside the applicant's. theirs is nil if it has no pictures, and scale if the faces were
+// not compared. The first that has pictures is shown at the top of the page.
+func addOther(p *ui.Case, applicant *facesOf, other *ui.SimilarPerson, theirs *facesOf, scale *ui.Scale) {
+	if theirs != nil {
+		numbered := len(p.Pictures) + len(p.Earlier)
+		for _, o := range p.Others {
+			numbered += len(o.Pictures)
+		}
+		theirs.role = other.List
+		other.Pictures = uncropped(pictureViews(theirs.Session.Session, applicant.purpose, 1), numbered+1)
+		other.Pictures = slices.DeleteFunc(other.Pictures, func(p ui.Picture) bool { return !strings.Contains(p.Path, "/"+state.SlotFront+"?") })
+		if pairs := applicant.pairsWith(theirs, scale); len(p.Pairs) == 0 {
+			p.Pairs = pairs
+		} else if len(pairs) > 0 {
+			other.Pair = &pairs[0]
+		}
+	}
+	p.Others = append(p.Others, *other)
+}
+
+// addEarlierSessions adds the sessions that a case is about, besides its own: the true match who has this face, and the
+// approval in which this customer had another identity or face.
+func (v *requestContext) addEarlierSessions(p *ui.Case, applicant *facesOf, seen *resultDetail, c *review.Case) error {
+	for _, one := range []struct {
+		session, name string
+		scale         *ui.Scale
+	}{{c.SameFaceAs, "True match with this face", nil}, {seen.EarlierSession, "This customer on file", applicant.scaleOf(ruleset.SameFace)}} {
+		if one.session == "" {
+			continue
+		}
+		other, theirs, err := v.compareCandidate(measurement.Candidate{ID: one.session, Subject: c.Subject}, seen)
+		if errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.NotFound, "")) {
+			p.Gone = append(p.Gone, one.name+": that verification has since been erased.")
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if other.List, other.Link = one.name, "/console/sessions/"+one.session; one.scale != nil {
+			other.Similarity = one.scale.Value
+		}
+		theirs.link = other.Link
+		addOther(p, applicant, other, theirs, one.scale)
 	}
 	return nil
 }

@@ -45,12 +45,15 @@ func (f *facesOf) ownPair() *ui.FacePair {
 }
 
 // matchScale returns the result of the session's face match, or nil if there is none.
-func (f *facesOf) matchScale() (scale *ui.Scale) {
+func (f *facesOf) matchScale() *ui.Scale { return f.scaleOf(ruleset.Match) }
+
+// scaleOf returns the result of a comparison that should match, or nil if the session has none.
+func (f *facesOf) scaleOf(signal string) (scale *ui.Scale) {
 	if f.Decision == nil {
 		return nil
 	}
 	for _, s := range f.Decision.Signals {
-		if s.Name == ruleset.Match && s.Value != nil && s.Threshold != nil {
+		if s.Name == signal && s.Value != nil && s.Threshold != nil {
 			verdict := ui.Badge{Text: "Match", Tone: "good"}
 			if *s.Value < *s.Threshold {
 				verdict = ui.Badge{Text: "Too low", Tone: "warn"}

@@ -48,7 +48,8 @@ func (v *requestContext) clientsPage() (*ui.Clients, error) {
 }
 
 func clientView(row *command.Client, now time.Time) ui.Client {
-	c := ui.Client{ID: row.Id, Name: row.Name, Branch: row.Branch, Certificate: len(row.Certificate) > 0, TokenSubject: row.TokenSubject,
+	c := ui.Client{ID: row.Id, Name: row.Name, Branch: row.Branch, OwnBranch: row.OwnBranch, MinVersion: int(row.MinApiVersion),
+		Certificate: len(row.Certificate) > 0, TokenSubject: row.TokenSubject,
 		Created: timeFromNs(row.CreatedNs), Rotated: timeFromNs(row.RotatedNs), Revoked: timeFromNs(row.RevokedNs)}
 	for _, r := range row.Roles {
 		c.Roles = append(c.Roles, roleName(access.Role(r)))
@@ -77,6 +78,8 @@ func (v *requestContext) clientPage() (*ui.ClientDetail, error) {
 
 func (v *requestContext) clientDetail(row *command.Client) *ui.ClientDetail {
 	p := &ui.ClientDetail{Integration: v.newIntegration(), Client: clientView(row, v.Now()), Manageable: admin.MayManage(v.who, row), TypedBranch: row.Branch}
+	p.Versions = selectOption(strconv.Itoa(max(1, p.MinVersion)), ui.Option{Value: "1", Text: "Any"}, ui.Option{Value: "2", Text: "2 or later"},
+		ui.Option{Value: "3", Text: "3 or later"})
 	p.CreatedBy = v.actorName(row.GetIssuer().GetId())
 	p.Overlaps = selectOption(cmp.Or(v.typed("overlap_hours"), strconv.Itoa(admin.DefaultOverlapHours)),
 		ui.Option{Value: "0", Text: "No time: the key has leaked"}, ui.Option{Value: "1", Text: "1 hour"}, ui.Option{Value: "24", Text: "1 day"},
@@ -102,7 +105,9 @@ func (v *requestContext) createClient(p *ui.Clients, idem *proposal.Idempotency)
 		return err
 	}
 	p.Name, p.Branch, p.Certificate, p.Roles = v.typed("name"), v.typed("branch"), v.typed("certificate"), v.roleOptions(v.r.PostForm["role"])
-	return v.showEnrolment(v.Admin.CreateClientIn(v.ctx(), v.who, p.Name, p.Branch, v.chosenRoles(), p.Certificate, idem))
+	p.OwnBranch = v.typed("own_branch") != ""
+	limits := admin.Limits{Branch: access.Branch{Label: p.Branch, Own: p.OwnBranch}}
+	return v.showEnrolment(v.Admin.CreateLimitedClient(v.ctx(), v.who, p.Name, limits, v.chosenRoles(), p.Certificate, idem))
 }
 
 func (v *requestContext) rotateClientKey(p *ui.ClientDetail, idem *proposal.Idempotency) error {
@@ -131,7 +136,11 @@ func (v *requestContext) endClientOverlap(p *ui.ClientDetail, _ *proposal.Idempo
 
 func (v *requestContext) setClientBranch(p *ui.ClientDetail, _ *proposal.Idempotency) error {
 	p.TypedBranch = v.typed("branch")
-	if _, err := v.Admin.SetBranch(v.ctx(), v.who, p.ID, p.TypedBranch); err != nil {
+	to := admin.LimitsChange{Branch: &p.TypedBranch, OwnBranch: new(v.typed("own_branch") != "")}
+	if n, err := strconv.Atoi(v.typed("minimum_api_version")); err == nil {
+		to.MinVersion = &n
+	}
+	if _, err := v.Admin.ChangeLimits(v.ctx(), v.who, p.ID, to); err != nil {
 		return err
 	}
 	return v.redirect(clientsPath+"/"+p.ID, "done", "client-branch")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/kyc/subject"
 	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/command"
@@ -88,6 +89,15 @@ func (v *requestContext) addSessions(p *ui.Customer, u *subject.Profile) error {
 	return nil
 }
 
+// standingMatches returns the findings that mark a customer as listed.
+func standingMatches(u *subject.Profile, history []screening.Event) []string {
+	all := wording.TrueMatches(history)
+	if len(all) == 0 && u.RejectedAsListed {
+		return []string{"Rejected as listed"}
+	}
+	return all
+}
+
 // addProfile adds the identity, screening state and holds of a customer who is not erased.
 func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err error) {
 	p.Source, p.SourceText, p.Identity, p.OpenCases = u.Label.Source, identitySource(u), identityFacts(u), openCases(u)
@@ -108,7 +118,7 @@ func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err err
 	if err != nil {
 		return err
 	}
-	p.Screening, p.TrueMatches = v.historyView(history), wording.TrueMatches(history.Events)
+	p.Screening, p.TrueMatches = v.historyView(history), standingMatches(u, history.Events)
 	for _, match := range p.TrueMatches {
 		p.Badges = append(p.Badges, ui.Status{Text: match, Tone: "bad", Icon: "shield"})
 	}

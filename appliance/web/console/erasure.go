@@ -5,6 +5,7 @@ import (
 	"io"
 	"mime"
 	"slices"
+	"strings"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/subject"
@@ -39,6 +40,16 @@ func (v *requestContext) erasurePage(purpose string) (*ui.Erasure, error) {
 		if p.Seen += c.ID; c.Alert {
 			p.Seen += "!"
 		}
+	}
+	history, err := v.Reviews.HistoryOf(v.who, u.Id)
+	if err != nil && !u.Damaged { // a damaged record must still be erasable
+		return nil, err
+	}
+	if err == nil {
+		if p.TrueMatches = standingMatches(u, history.Events); history.KnownPEP {
+			p.TrueMatches = append(p.TrueMatches, "Confirmed PEP match")
+		}
+		p.Seen += strings.Repeat("*", len(p.TrueMatches))
 	}
 	p.Blocked, err = v.Faces.CountBlocked(v.ctx(), v.who, u.AllSessions)
 	return p, err
@@ -83,7 +94,7 @@ func (v *requestContext) eraseIfConfirmed(p *ui.Erasure) error {
 	case in.Get("confirm") != p.ID:
 		return problem.New(problem.BadValue, "confirm that this person may be erased").WithField("confirm")
 	case !p.Held && p.Seen != "" && in.Get("seen") != p.Seen: // a hold is the better reason to give
-		return problem.New(problem.BadValue, "the open cases of this customer have changed, so nothing was erased").WithField("confirm").
+		return problem.New(problem.BadValue, "the open cases or true matches of this customer have changed, so nothing was erased").WithField("confirm").
 			WithAdvice("read the warnings, and confirm again")
 	}
 	_, _, err := v.Subjects.Erase(v.ctx(), v.who, p.ID, in.Get("reason"))

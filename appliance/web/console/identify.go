@@ -18,7 +18,13 @@ const (
 	loginCookie    = "__Host-gh"
 	deviceCookie   = "__Host-gh-device"
 	providerCookie = "__Host-gh-detour"
+	// signedOutCookie makes the identity provider ask for credentials. It spares the detour of staff.SignedOutError,
+	// and works before an upgrade is finalised.
+	signedOutCookie = "__Host-gh-left"
 )
+
+// signedOutCookieAge outlasts a session at any identity provider.
+const signedOutCookieAge = 365 * 24 * time.Hour
 
 // providerCookieAge limits the round trip to the identity provider. It equals the validity of the cookie's
 // content.

@@ -146,6 +146,7 @@ func TestWithoutScript(t *testing.T) {
 	t.Run("staff", func(t *testing.T) { staff(t, p, home) })
 	t.Run("account", func(t *testing.T) { account(t, p) })
 
+	p.get(t, "/console/reports/face-changes").want(t, 200)
 	p.post(t, "/console/galleries/verify", nil).want(t, 200)
 	p.post(t, "/console/galleries/rebuild", nil).want(t, 303)
 	page = p.get(t, "/console/audit?action=review.decide").want(t, 200).page
@@ -161,7 +162,8 @@ func TestWithoutScript(t *testing.T) {
 	// These actions need another role or a script, or are covered by TestScreening and TestMonitoredCustomer.
 	others := []string{"openApprovals",
 		"blockFace", "judgeHit", "importList", "activateList", "undoList", "removeList", "screenName", "signInByPasskey", "signInToDemo",
-		"signInByProvider", "confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
+		"signInByProvider", "signOutByProvider",
+		"confirmByPasskey", "addPasskey", "removePasskey", "unseal", "controlRescreening", "approveRules", "screenFile", "endMonitoring"}
 	others = append(others, "enableBackup", "runBackup", "changeBackupSecret", "disableBackup") // see TestBackups
 	others = append(others, "enableTier", "disableTier")                                        // see TestStorageTier
 	others = append(others, "changeTrust", "removeTrust", "approveTrust")                       // see TestTrustStore
@@ -227,7 +229,8 @@ func staff(t *testing.T, p *person, home *appliancetest.Tenant) {
 		what string
 		form url.Values
 		code int
-	}{{"roles", nil, 400}, {"roles", url.Values{"role": {"auditor"}}, 303}, {"sign-out", nil, 303}, {"reset", nil, 200}, {"disable", nil, 303}} {
+	}{{"roles", nil, 400}, {"roles", url.Values{"role": {"auditor"}}, 303}, {"branch", url.Values{"branch": {"Harbour"}, "own_branch": {"on"}}, 400},
+		{"branch", url.Values{"branch": {"Harbour"}}, 303}, {"sign-out", nil, 303}, {"reset", nil, 200}, {"disable", nil, 303}} {
 		p.post(t, "/console/staff/"+of+"/"+step.what, step.form).want(t, step.code)
 	}
 	ben.get(t, "/console/queue").want(t, 303)

@@ -26,7 +26,8 @@ func (v *requestContext) addScreening(p *ui.Case, c *review.Case) (r *screening.
 		return nil, err
 	}
 	for _, m := range earlier {
-		p.EarlierMatches = append(p.EarlierMatches, ui.EarlierMatch{Text: m.String(), Customer: m.Subject, Who: v.Staff.Name(v.who.Tenant, m.By)})
+		p.EarlierMatches = append(p.EarlierMatches, ui.EarlierMatch{Text: m.String(), Customer: m.Subject, Who: v.Staff.Name(v.who.Tenant, m.By),
+			Exact: m.Why == screening.ExactHit})
 	}
 	p.Screening, err = v.screeningHistory(c.Subject)
 	return r, err

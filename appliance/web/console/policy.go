@@ -133,6 +133,8 @@ func proposalOutcome(u *command.Unpublished) string {
 		return "rejected"
 	case u.GetWithdrawn():
 		return "withdrawn"
+	case u.GetLapsed():
+		return "lapsed"
 	case u.GetReplaced():
 		return "replaced by " + versionName(u.ReplacedBy)
 	}

@@ -47,6 +47,7 @@ func routeTable() []route {
 		get("goToProvider", "/console/sign-in/provider", open, "", 0, (*requestContext).redirectToProvider),
 		get("signInByProvider", staffing.ProviderPath, open, audit.AuthSignin, 0, (*requestContext).providerCallback),
 		post("relayProviderForm", staffing.ProviderPath, open, "", 0, (*requestContext).relayProviderForm),
+		post("signOutByProvider", staffing.LogoutPath, open, audit.AuthSignout, 0, (*requestContext).signOutByProvider),
 		get("openDemo", staffing.DemoPath, open, "", 0, (*requestContext).showDemo),
 		post("signInToDemo", staffing.DemoPath, open, audit.AuthSignin, 0, (*requestContext).signInToDemo),
 		get("openInvitation", staffing.LinkPath+"{link}", open, "", 0, (*requestContext).showInvitation),
@@ -63,6 +64,7 @@ func routeTable() []route {
 
 		get("openOverview", overviewPath, rolesOf("getStatistics"), "", 0, (*requestContext).showOverview),
 		get("openReports", reportsPage, rolesOf("getStatistics"), "", 0, (*requestContext).showReports),
+		get("openFaceChanges", faceChangesPath, rolesOf("getFaceChanges"), audit.AccessReport, 0, (*requestContext).showFaceChanges),
 		get("exportStatistics", reportsPage+"/export", rolesOf("getStatistics"), "", 0, (*requestContext).exportStatistics),
 		get("openTariff", tariffPath, rolesOf("getTariff"), "", 0, (*requestContext).showTariff),
 		post("setTariff", tariffPath, rolesOf("setTariff"), audit.ConfigTariff, 0, (*requestContext).setTariff),
@@ -143,6 +145,7 @@ func routeTable() []route {
 		get("openStaff", "/console/staff", rolesOf("listUsers"), "", 0, (*requestContext).showStaff),
 		post("inviteUser", "/console/staff", rolesOf("inviteUser"), audit.UserCreate, 0, requireStepUp((*requestContext).inviteUser)),
 		post("changeUser", "/console/staff/{user}/roles", rolesOf("changeUser"), audit.UserChange, 0, requireStepUp((*requestContext).changeRoles)),
+		post("setUserBranch", "/console/staff/{user}/branch", rolesOf("setUserBranch"), audit.UserChange, 0, requireStepUp((*requestContext).changeUserBranch)),
 		post("resetUser", "/console/staff/{user}/reset", rolesOf("resetUser"), audit.UserReset, 0, requireStepUp((*requestContext).resetUser)),
 		post("signOutUser", "/console/staff/{user}/sign-out", rolesOf("signOutUser"), audit.AuthSignout, 0, (*requestContext).signOutUser),
 		post("disableUser", "/console/staff/{user}/disable", rolesOf("disableUser"), audit.UserDisable, 0, requireStepUp((*requestContext).disableUser)),

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -35,6 +36,9 @@ func (v *requestContext) showSession() error {
 	}
 	if session.IsStaff(v.who) { // branch staff can open neither
 		p.Case, p.Customer = s.Case, s.Subject
+	}
+	if s.State == state.Approved && s.Case == "" && v.who.HasRole(access.Compliance) {
+		p.Doubt, p.Key = state.CaseID(s.Id), rand.Text()
 	}
 	p.StartedBy, p.MayUpload = v.actorName(s.CreatedBy), isCollecting(s) && v.mayOpen("retakePictures")
 	p.Erased, p.HasLink = s.State == state.Erased, s.Ticket != nil

@@ -2,6 +2,8 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
+	"errors"
 	"net/http"
 
 	"gatehouse/appliance/account/staff"
@@ -84,8 +86,17 @@ func (v *requestContext) finishSignIn(done *staff.SignInResult, err error) error
 
 // redirectToProvider sends the browser to the tenant's identity provider.
 func (v *requestContext) redirectToProvider() error {
-	in := v.r.URL.Query()
-	d, err := v.Staff.BeginProviderSignIn(v.ctx(), in.Get("organisation"), v.visitor().Origin, in.Get("again") != "")
+	in, prompt := v.r.URL.Query(), staff.PromptIfNeeded
+	if _, err := v.r.Cookie(signedOutCookie); in.Get("again") != "" {
+		prompt = staff.PromptStepUp
+	} else if err == nil {
+		prompt = staff.PromptAfterSignOut
+	}
+	return v.beginProviderSignIn(in.Get("organisation"), prompt)
+}
+
+func (v *requestContext) beginProviderSignIn(tenant string, prompt staff.Prompt) error {
+	d, err := v.Staff.BeginProviderSignIn(v.ctx(), tenant, v.visitor().Origin, prompt)
 	if err != nil {
 		return err
 	}
@@ -127,12 +138,33 @@ func (v *requestContext) providerCallback() error {
 	}
 	v.setCookie(providerCookie, "", 0, http.SameSiteLaxMode)
 	in, err := v.Staff.FinishProviderSignIn(v.ctx(), v.visitor(), detour.Value, v.r.URL.Query())
+	if out := (staff.SignedOutError{}); errors.As(err, &out) {
+		return v.beginProviderSignIn(out.Tenant, staff.PromptAfterSignOut)
+	}
 	if err != nil {
 		return err
 	}
+	v.setCookie(signedOutCookie, "", 0, http.SameSiteLaxMode)
 	v.setLoginCookies(in)
 	v.w.Header().Set("Refresh", "0; url=/console")
 	return v.render("Signed in", &ui.MessagePage{Trouble: ui.Trouble{Title: "You are signed in"}, Link: "/console", LinkText: "Continue"})
+}
+
+// signOutByProvider accepts a back-channel logout. The sender is a server, so the answers are those of the
+// specification, not pages.
+func (v *requestContext) signOutByProvider() error {
+	err := v.parseForm()
+	if err == nil {
+		err = v.Staff.EndProviderLogins(v.ctx(), v.who, v.r.URL.Query().Get("organisation"), v.r.PostForm.Get("logout_token"))
+	}
+	var refused *problem.Problem
+	if !errors.As(err, &refused) || refused.Kind.Status() >= http.StatusTooManyRequests {
+		return err
+	}
+	v.w.Header().Set("Content-Type", "application/json")
+	v.w.WriteHeader(http.StatusBadRequest)
+	_ = json.NewEncoder(v.w).Encode(map[string]string{"error": "invalid_request", "error_description": refused.Detail}) // fails only if the sender is gone
+	return nil
 }
 
 func (v *requestContext) signOut() error {
@@ -144,6 +176,9 @@ func (v *requestContext) signOut() error {
 		return err
 	}
 	v.setCookie(loginCookie, "", 0, http.SameSiteStrictMode)
+	if v.who.Authn == access.ByProvider {
+		v.setCookie(signedOutCookie, "1", signedOutCookieAge, http.SameSiteLaxMode)
+	}
 	v.w.Header().Set("Clear-Site-Data", `"cache"`)
 	if v.who.Authn == access.ByDemo {
 		return v.redirect(staff.DemoPath, "secret", v.Staff.DemoSecret, "done", "signed-out")

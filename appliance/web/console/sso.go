@@ -20,7 +20,8 @@ const ssoTitle = "Single sign-on"
 
 func (v *requestContext) ssoPage() (*ui.SingleSignOn, error) {
 	origin := v.visitor().Origin
-	p := &ui.SingleSignOn{Integration: v.newIntegration(), Redirect: origin + staff.ProviderPath}
+	p := &ui.SingleSignOn{Integration: v.newIntegration(), Redirect: origin + staff.ProviderPath,
+		Logout: origin + staff.LogoutPath + "?" + url.Values{"organisation": {v.who.Tenant}}.Encode()}
 	var err error
 	if p.LocalAdmin, err = v.Staff.HasLocalAdmin(v.ctx(), v.who); err != nil {
 		return nil, err

@@ -35,7 +35,7 @@ func (v *requestContext) staffPage(after string) (*ui.Staff, error) {
 	p := &ui.Staff{Form: newForm(), Roles: v.roleOptions(nil)}
 	for _, u := range all {
 		p.People = append(p.People, ui.Person{ID: u.Id, Login: u.Login, Name: u.Name, State: u.State, Roles: v.roleOptions(u.Roles),
-			Logins: u.Logins, Disabled: u.State == staff.IsDisabled})
+			Branch: u.Branch, OwnBranch: u.OwnBranch, Logins: u.Logins, Disabled: u.State == staff.IsDisabled})
 	}
 	if len(all) == usersPerPage {
 		p.Next = "/console/staff?after=" + all[usersPerPage-1].Id
@@ -63,13 +63,20 @@ func (v *requestContext) chosenRoles() (all []access.Role) {
 func (v *requestContext) inviteUser() error {
 	return v.runUserAction(func(ctx context.Context, idem *proposal.Idempotency) (*staff.User, error) {
 		in := v.r.PostForm
-		return v.Staff.Invite(ctx, v.who, staff.Invitee{Login: in.Get("login"), Name: in.Get("name"), Roles: v.chosenRoles()}, idem)
+		return v.Staff.Invite(ctx, v.who, staff.Invitee{Login: in.Get("login"), Name: in.Get("name"), Roles: v.chosenRoles(),
+			Branch: access.Branch{Label: in.Get("branch"), Own: in.Has("own_branch")}}, idem)
 	})
 }
 
 func (v *requestContext) changeRoles() error {
 	return v.runUserAction(func(ctx context.Context, _ *proposal.Idempotency) (*staff.User, error) {
 		return v.Staff.ChangeRoles(ctx, v.who, v.r.PathValue("user"), v.chosenRoles())
+	})
+}
+
+func (v *requestContext) changeUserBranch() error {
+	return v.runUserAction(func(ctx context.Context, _ *proposal.Idempotency) (*staff.User, error) {
+		return v.Staff.ChangeBranch(ctx, v.who, v.r.PathValue("user"), v.typed("branch"), new(v.r.PostForm.Has("own_branch")))
 	})
 }
 

@@ -32,7 +32,7 @@ type reportTab struct {
 func (v *requestContext) showReports() error {
 	f, err := v.loadFigures()
 	view := v.r.URL.Query().Get("view")
-	p := &ui.Reports{ReportFilter: f.filter(reportsPage, view), MayEvidence: v.mayOpen("downloadSecurityReport")}
+	p := &ui.Reports{ReportFilter: f.filter(reportsPage, view), MayEvidence: v.mayOpen("downloadSecurityReport"), MayFaces: v.mayOpen("openFaceChanges")}
 	if err != nil {
 		return &formError{"Reports", p, err}
 	}

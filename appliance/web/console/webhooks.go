@@ -23,7 +23,7 @@ func (v *requestContext) webhooksPage() (*ui.Webhooks, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: webhookForm("", nil)}
+	p := &ui.Webhooks{Integration: v.newIntegration(), WebhookForm: webhookForm("", nil, nil)}
 	for _, w := range all {
 		p.Webhooks = append(p.Webhooks, v.webhookView(w))
 	}
@@ -75,11 +75,15 @@ func (v *requestContext) webhookView(w *webhook.Webhook) ui.Webhook {
 		Off: w.Off, Rotating: len(w.Secrets) > 1, Waiting: w.Backlog.Waiting, Undelivered: w.Backlog.GivenUp, Dropped: w.Backlog.Dropped}
 }
 
-func webhookForm(address string, types []string) ui.WebhookForm {
+func webhookForm(address string, types, kinds []string) ui.WebhookForm {
 	f := ui.WebhookForm{URL: address}
 	texts := map[string]string{state.EventDecided: "A verification is decided", state.EventReturned: "Another picture is needed",
 		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased",
 		state.EventStaffAsked: "A customer asks for staff"}
+	names := map[string]string{state.KindIdentity: "Identity verifications", state.KindReauthentication: "Re-authentications", state.KindDocument: "Document checks"}
+	for _, k := range state.WebhookKinds() {
+		f.Kinds = append(f.Kinds, ui.Option{Value: k, Text: names[k], Chosen: slices.Contains(kinds, k)})
+	}
 	for _, t := range state.WebhookEventTypes() {
 		f.Events = append(f.Events, ui.Option{Value: t, Text: cmp.Or(texts[t], t), Chosen: slices.Contains(types, t)})
 	}
@@ -123,7 +127,7 @@ func deliveryFailureText(code string) string {
 
 // webhookDetail returns a webhook's page without its deliveries. It has the secret only if that was just created.
 func (v *requestContext) webhookDetail(w *webhook.Webhook) (*ui.WebhookDetail, error) {
-	p := &ui.WebhookDetail{Integration: v.newIntegration(), WebhookForm: webhookForm(w.Url, w.Types), Webhook: v.webhookView(w)}
+	p := &ui.WebhookDetail{Integration: v.newIntegration(), WebhookForm: webhookForm(w.Url, w.Types, w.Kinds), Webhook: v.webhookView(w)}
 	e, err := v.Policies.WebhookEffectOfVersion(v.who.Tenant, nil)
 	if err != nil {
 		return nil, err
@@ -137,11 +141,11 @@ func (v *requestContext) addWebhook(p *ui.Webhooks, idem *proposal.Idempotency) 
 	if err := v.checkFirstSubmission(idem); err != nil {
 		return err
 	}
-	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"])
+	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"], v.r.PostForm["kind"])
 	if err := v.checkDuplicate(&p.WebhookForm, ""); err != nil {
 		return err
 	}
-	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], idem)
+	w, err := v.Webhooks.Add(v.ctx(), v.who, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"], idem)
 	if err != nil {
 		return err
 	}
@@ -153,11 +157,11 @@ func (v *requestContext) addWebhook(p *ui.Webhooks, idem *proposal.Idempotency) 
 }
 
 func (v *requestContext) changeWebhook(p *ui.WebhookDetail, _ *proposal.Idempotency) error {
-	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"])
+	p.WebhookForm = webhookForm(v.typed("url"), v.r.PostForm["event"], v.r.PostForm["kind"])
 	if err := v.checkDuplicate(&p.WebhookForm, p.ID); err != nil {
 		return err
 	}
-	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.ID, p.URL, v.r.PostForm["event"]); err != nil {
+	if _, err := v.Webhooks.Change(v.ctx(), v.who, p.ID, p.URL, v.r.PostForm["event"], v.r.PostForm["kind"]); err != nil {
 		return err
 	}
 	return v.redirect(webhooksPath+"/"+p.ID, "done", "webhook-changed")

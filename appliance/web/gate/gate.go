@@ -105,7 +105,7 @@ func (g *gate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	out := &responseWriter{ResponseWriter: w}
 	if console.OwnsPath(r.URL.Path) {
 		console.SetSecurityHeaders(out.Header())
-	} else if !rest.UsesCurrentVersion(r) {
+	} else if rest.VersionOf(r) == 1 {
 		out.legacy = g.legacy
 	}
 	c := access.Caller{Authn: access.ByNothing, Request: r.Header.Get("X-Request-Id"), Purpose: r.Header.Get("Purpose"), First: out.legacy != nil}
@@ -200,6 +200,8 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 		if err := g.authenticateBrowser(r, c); err != nil {
 			return err
 		}
+	} else if err := g.checkSetUp(route.Route, r); err != nil {
+		return err
 	} else if err := g.authenticate(r, c); err != nil {
 		g.denials.recordUnknownCredential(*c)
 		return err
@@ -240,6 +242,9 @@ func (g *gate) dispatch(w *responseWriter, r *http.Request, c *access.Caller, na
 	}
 	if !page {
 		if err := rest.CheckRequest(r, route.queries); err != nil {
+			return err
+		}
+		if err := g.checkMinimumVersion(route.Route, *c, rest.VersionOf(r)); err != nil {
 			return err
 		}
 	}
@@ -335,6 +340,7 @@ func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
 	for _, role := range row.Roles {
 		c.Roles = append(c.Roles, access.Role(role))
 	}
+	c.SetLimits(row)
 	return g.Sources.State.View(func(v *state.View) error {
 		t, err := v.Tenant(c.Tenant)
 		c.Test = t.GetTest()

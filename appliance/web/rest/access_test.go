@@ -164,7 +164,7 @@ func TestOtherTenant(t *testing.T) {
 	tried := 0
 	for _, r := range appliancetest.Routes() {
 		if !strings.Contains(r.Path, "{") || r.Operation == "removeSlot" || r.Operation == "getAuditProof" ||
-			strings.HasPrefix(r.Path, "/v1/tenant-imports/") || r.Operation == "removeStandby" ||
+			strings.HasPrefix(r.Path, "/v1/tenant-imports/") || r.Operation == "removeStandby" || strings.HasPrefix(r.Path, "/v1/backup/") ||
 			strings.Contains(r.Path, "{member}") || strings.HasPrefix(r.Path, "/v1/tenants/") {
 			continue // no object of a tenant; a log is always the caller's own
 		}
@@ -245,6 +245,10 @@ func TestEveryActIsInTheLog(t *testing.T) {
 		switch r.Operation {
 		case "setup", "transferLeadership", "removeMember", "approveRules", "approveSettings", "approveTrust": // they need another node or person
 			continue
+		case "approveBackupChange", "rejectBackupChange": // they need a proposal: TestBackupNeedsFourEyes
+			continue
+		case "resendAudit": // it needs a syslog sink
+			continue
 		case "removeStandby": // it needs a standby: TestStandbyErases
 			continue
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // they need another tenant: TestTenantLife
@@ -259,6 +263,8 @@ func TestEveryActIsInTheLog(t *testing.T) {
 			w := appliancetest.Witness(t)
 			have["witness"], have["checkpoint"] = w.Vkey(), all.Cosigned(t, w, "tenant")
 		case "downloadTenantExport", "confirmTenantExport", "listTenantErasures": // they need an approved export: TestExportATenant
+			continue
+		case "setClientLimits", "setUserBranch": // they need an operator: TestExamples
 			continue
 		case "claimNextCase":
 			doubtful(t, n.Home, 1)

@@ -44,6 +44,7 @@ func enrolledResponse(e *admin.Enrolment) api.Enrolled {
 func clientResponse(c *command.Client) api.Client {
 	out := api.Client{Id: c.Id, Name: c.Name, Branch: ptrOrNil(c.Branch), Roles: []api.Role{}, Credential: api.ClientCredentialKey,
 		CreatedAt: timeFromNs(c.CreatedNs), RevokedAt: optionalTime(c.RevokedNs)}
+	out.OwnBranch, out.MinimumApiVersion = ptrOrNil(c.OwnBranch), ptrOrNil(int(c.MinApiVersion))
 	if len(c.Certificate) > 0 {
 		out.Credential = api.ClientCredentialCertificate
 	}
@@ -173,7 +174,8 @@ func (s *Server) CreateClient(w http.ResponseWriter, r *http.Request, params api
 		if err != nil {
 			return err
 		}
-		made, err := s.Admin.CreateClientIn(r.Context(), c, in.Name, valueOrZero(in.Branch), roles, certificate, idem)
+		limits := admin.Limits{Branch: access.Branch{Label: valueOrZero(in.Branch), Own: valueOrZero(in.OwnBranch)}, MinVersion: valueOrZero(in.MinimumApiVersion)}
+		made, err := s.Admin.CreateLimitedClient(r.Context(), c, in.Name, limits, roles, certificate, idem)
 		if err != nil {
 			return err
 		}
@@ -187,12 +189,26 @@ func (s *Server) SetBranch(w http.ResponseWriter, r *http.Request, id string) {
 		if _, err := readJSON(r, &in); err != nil {
 			return err
 		}
-		row, err := s.Admin.SetBranch(r.Context(), c, id, in.Branch)
-		if err != nil {
+		return s.changeLimits(w, r, c, id, admin.LimitsChange{Branch: &in.Branch, OwnBranch: in.OwnBranch})
+	})
+}
+
+func (s *Server) SetClientLimits(w http.ResponseWriter, r *http.Request, id string) {
+	s.handle(w, r, func(c access.Caller) error {
+		var in api.ClientLimits
+		if _, err := readJSON(r, &in); err != nil {
 			return err
 		}
-		return writeJSON(w, http.StatusOK, clientResponse(row))
+		return s.changeLimits(w, r, c, id, admin.LimitsChange{Branch: in.Branch, OwnBranch: in.OwnBranch, MinVersion: in.MinimumApiVersion})
 	})
+}
+
+func (s *Server) changeLimits(w http.ResponseWriter, r *http.Request, c access.Caller, id string, to admin.LimitsChange) error {
+	row, err := s.Admin.ChangeLimits(r.Context(), c, id, to)
+	if err != nil {
+		return err
+	}
+	return writeJSON(w, http.StatusOK, clientResponse(row))
 }
 
 func (s *Server) RevokeClient(w http.ResponseWriter, r *http.Request, id string) {

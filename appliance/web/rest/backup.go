@@ -8,6 +8,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/backup"
+	"gatehouse/store/state"
 )
 
 func (s *Server) GetBackup(w http.ResponseWriter, r *http.Request) {
@@ -30,6 +31,10 @@ func (s *Server) backupResponse(platform bool) *api.Backup {
 	out := backupStatus(both[0])
 	out.Copy = ptrOrNil(archiver.IsCopy(s.Backup.State))
 	out.Standbys = s.standbysResponse()
+	if p, err := s.Backup.Proposal(); err == nil && p != nil { // a node whose state cannot be read is about to stop
+		out.Proposal = &api.BackupProposal{Id: p.Id, Text: archiver.DescribeProposal(p), Target: ptrOrNil(p.Target), KeysTarget: ptrOrNil(p.Keys),
+			ProposedBy: p.By.GetId(), ExpiresAt: timeFromNs(p.AtNs).Add(state.ProposalTTL), ApprovedBy: ptrOrNil(p.ApprovedBy.GetId())}
+	}
 	if both[1].Target != "" {
 		out.Second = backupStatus(both[1])
 	}
@@ -108,6 +113,14 @@ func (s *Server) ChangeBackupSecret(w http.ResponseWriter, r *http.Request) {
 		}
 		return s.Backup.ChangeSecret(r.Context(), c, in.Secret)
 	})
+}
+
+func (s *Server) ApproveBackupChange(w http.ResponseWriter, r *http.Request, id string) {
+	s.handleBackupAction(w, r, func(c access.Caller) error { return s.Backup.SettleProposal(r.Context(), c, id, true) })
+}
+
+func (s *Server) RejectBackupChange(w http.ResponseWriter, r *http.Request, id string) {
+	s.handleBackupAction(w, r, func(c access.Caller) error { return s.Backup.SettleProposal(r.Context(), c, id, false) })
 }
 
 func (s *Server) ListBackupArchives(w http.ResponseWriter, r *http.Request) {

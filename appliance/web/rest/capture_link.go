@@ -19,7 +19,7 @@ import (
 // createWithLink creates a session and answers with its capture link.
 func (s *Server) createWithLink(w http.ResponseWriter, r *http.Request, c access.Caller, req session.Request, in api.CaptureRequest,
 	idem *proposal.Idempotency) error {
-	if !UsesCurrentVersion(r) { // the gate would remove the link from the response
+	if VersionOf(r) == 1 { // the gate would remove the link from the response
 		return problem.New(problem.BadValue, "version 1 of the API has no capture links").WithField("capture").
 			WithAdvice("send the header " + versionHeader + ": " + string(api.ApiVersionN3))
 	}

@@ -232,6 +232,7 @@ func caseResponse(c *review.Case, by access.Caller) api.Case {
 	if c.Follows != "" {
 		out.Follows = ptrOrNil(state.CaseID(c.Follows))
 	}
+	out.SameFaceAs = ptrOrNil(c.SameFaceAs)
 	if len(c.Followers) > 0 {
 		out.OtherSessions = &c.Followers
 	}

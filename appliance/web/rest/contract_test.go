@@ -209,6 +209,10 @@ func TestExamples(t *testing.T) {
 	send(staff, "setHold", map[string]string{"held": somebody}).Want(t, 200)
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")
 	send(admin, "changeUser", map[string]string{"user": user}).Want(t, 200)
+	send(admin, "setUserBranch", map[string]string{"user": admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["operator"]}`)).Text(t, "id")}).Want(t, 200)
+	limited := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"limited","roles":["operator"]}`)).Want(t, 201).Text(t, "client.id")
+	send(admin, "setClientLimits", map[string]string{"client": limited}).Want(t, 200)
+	send(admin, "resendAudit", nil).Refused(t, "bad-value") // the node has no sink
 	send(admin, "setProvider", nil).Want(t, 200)
 	send(admin, "checkProvider", nil).Want(t, 200) // its host is not on the node's allowlist
 	send(admin, "setTokenIssuer", nil).Want(t, 200)

@@ -3,6 +3,7 @@ package rest
 import (
 	"net/http"
 	"strconv"
+	"time"
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
@@ -130,4 +131,22 @@ func matchesResponse(g *measurement.ListResult, list string) *api.FaceMatches {
 		out.Outcome = api.SearchOutcomeFound
 	}
 	return out
+}
+
+func (s *Server) GetFaceChanges(w http.ResponseWriter, r *http.Request) {
+	s.handle(w, r, func(c access.Caller) error {
+		found, err := s.Faces.FindChanges(r.Context(), c)
+		if err != nil {
+			return err
+		}
+		out := api.FaceChanges{Customers: []api.FaceChange{}, Threshold: found.Threshold, Compared: found.Compared, NotCompared: found.NotCompared}
+		for _, one := range found.All {
+			out.Customers = append(out.Customers, api.FaceChange{Subject: one.Subject, EarlierSession: one.Earlier, Session: one.Later,
+				Similarity: one.Similarity, ApprovedAt: one.At, Reviewed: one.Reviewed})
+		}
+		if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(MaxWait)); err != nil { // the scan may have used up the gate's
+			return err
+		}
+		return writeJSON(w, http.StatusOK, out)
+	})
 }

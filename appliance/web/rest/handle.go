@@ -18,10 +18,15 @@ func (s *Server) handle(w http.ResponseWriter, r *http.Request, do func(c access
 	s.RunHandler(r, do, func(c access.Caller, err error) { WriteProblem(w, c.Request, err) })
 }
 
-// RunHandler calls do with the request's caller. If do fails, it calls refuse to write the error response.
+// RunHandler calls do with the request's caller, unless the path names something outside its branch. If do fails,
+// it calls refuse to write the error response.
 func (s *Server) RunHandler(r *http.Request, do func(access.Caller) error, refuse func(access.Caller, error)) {
 	c := callerFrom(r)
-	if err := do(c); err != nil {
+	err := s.Sessions.CheckReach(c, r.PathValue("session"), r.PathValue("subject"))
+	if err == nil {
+		err = do(c)
+	}
+	if err != nil {
 		p := ToProblem(err)
 		if errors.Is(err, disk.ErrSync) || errors.Is(err, blob.ErrSync) {
 			s.Fatal(err)

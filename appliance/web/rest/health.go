@@ -122,6 +122,9 @@ func (s *Server) GetStatus(w http.ResponseWriter, r *http.Request) {
 		if why, err := s.Screening.NotScreened(c.Tenant); err == nil { // a node that cannot read the settings must still answer
 			out.NotScreened = ptrOrNil(why)
 		}
+		if err := s.warnOfMixedWebhooks(c, &out); err != nil {
+			return err
+		}
 		out.Forwarding = []api.Forwarding{}
 		if out.Webhooks, err = s.webhookBacklog(c); err != nil {
 			return err

@@ -31,7 +31,7 @@ func TestHitEntryIsErasedWithThePerson(t *testing.T) {
 	if got := op.Do(t, "GET", path, nil).Text(t, "state"); got != "review" {
 		t.Fatalf("after the rescreening, the session is %s", got)
 	}
-	of := verify().Text(t, "case")
+	of := officer.Do(t, "GET", "/v1/sessions/"+verify().Text(t, "id"), nil).Text(t, "case")
 	step(t, officer, of, "claim", nil).Want(t, 200)
 	step(t, officer, of, "hits", map[string]string{"list": "watch", "entry": entry, "judgement": "other"}).Want(t, 200)
 

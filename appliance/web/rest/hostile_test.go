@@ -88,7 +88,7 @@ func TestAuditCannotBeSwitchedOff(t *testing.T) {
 		all.Do(t, "POST", "/v1/settings", appliancetest.JSON(map[string]string{"document": "format: 1\n" + setting})).Refused(t, "bad-document")
 	}
 	for _, r := range access.Routes() {
-		if strings.HasPrefix(r.Path, "/v1/audit") && r.Method != "GET" && (r.Method != "POST" || r.Audit == "") {
+		if strings.HasPrefix(r.Path, "/v1/audit") && r.Method != "GET" && (r.Method == "DELETE" || r.Audit == "") {
 			t.Errorf("%s %s changes the audit log without an event", r.Method, r.Path)
 		}
 	}

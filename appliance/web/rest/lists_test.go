@@ -82,7 +82,7 @@ func TestListedPerson(t *testing.T) {
 	}
 
 	officer.AwaitRescreening(t, "watch")
-	second := verify()
+	second := officer.Do(t, "GET", "/v1/sessions/"+verify().Text(t, "id"), nil) // only staff learn which case decides it
 	if second.Text(t, "state") != "review" {
 		t.Fatalf("a listed person: %s", second.Body)
 	}

@@ -284,14 +284,14 @@ func TestReleasedAnswers(t *testing.T) {
 func TestUnknownVersion(t *testing.T) {
 	t.Parallel()
 	_, op := operator(t)
-	for _, v := range []string{"4", "1", "", "2.0", "two"} {
+	for _, v := range []string{"4", "0", "", "2.0", "two"} {
 		r := op.Request(t, "GET", "/v1/sessions", nil)
 		r.Header.Set("Gatehouse-Version", v)
 		a, err := op.Send(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if a.Refused(t, "bad-value"); a.Text(t, "field") != "Gatehouse-Version" || !strings.Contains(a.Text(t, "detail"), "knows 2") {
+		if a.Refused(t, "bad-value"); a.Text(t, "field") != "Gatehouse-Version" || !strings.Contains(a.Text(t, "detail"), "knows 1 to 3") {
 			t.Errorf("%q: %s", v, a.Body)
 		}
 	}

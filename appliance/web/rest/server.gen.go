@@ -53,6 +53,9 @@ type ServerInterface interface {
 	// GetAuditProof Proof that an event is in the log (C2SP tlog-proof)
 	// (GET /v1/audit/proof/{seq})
 	GetAuditProof(w http.ResponseWriter, r *http.Request, seq int64, params GetAuditProofParams)
+	// ResendAudit Send a range of events to the syslog sinks again
+	// (PUT /v1/audit/resend)
+	ResendAudit(w http.ResponseWriter, r *http.Request)
 	// SearchAudit Search for events by session, person, actor, action, object and time
 	// (POST /v1/audit/search)
 	SearchAudit(w http.ResponseWriter, r *http.Request, params SearchAuditParams)
@@ -71,6 +74,12 @@ type ServerInterface interface {
 	// ListBackupArchives Show the times to which each backup can be restored, and its size
 	// (GET /v1/backup/archives)
 	ListBackupArchives(w http.ResponseWriter, r *http.Request)
+	// RejectBackupChange Drop a proposed target or recovery secret
+	// (DELETE /v1/backup/proposals/{proposal})
+	RejectBackupChange(w http.ResponseWriter, r *http.Request, proposal ProposalID)
+	// ApproveBackupChange Approve a new target or recovery secret
+	// (PUT /v1/backup/proposals/{proposal})
+	ApproveBackupChange(w http.ResponseWriter, r *http.Request, proposal ProposalID)
 	// RunBackup Write the log, all missing pictures and a new copy of the state now
 	// (POST /v1/backup/run)
 	RunBackup(w http.ResponseWriter, r *http.Request)
@@ -152,6 +161,9 @@ type ServerInterface interface {
 	// RotateClientKey Replace a client's API key
 	// (POST /v1/clients/{client}/keys)
 	RotateClientKey(w http.ResponseWriter, r *http.Request, client string, params RotateClientKeyParams)
+	// SetClientLimits Limit a client to its branch, or to newer API versions
+	// (PUT /v1/clients/{client}/limits)
+	SetClientLimits(w http.ResponseWriter, r *http.Request, client ClientID)
 	// GetCluster Status of the nodes, and what needs to be done
 	// (GET /v1/cluster)
 	GetCluster(w http.ResponseWriter, r *http.Request)
@@ -290,6 +302,9 @@ type ServerInterface interface {
 	// CheckProvider Try an identity provider's settings without storing them
 	// (POST /v1/provider/check)
 	CheckProvider(w http.ResponseWriter, r *http.Request, params CheckProviderParams)
+	// GetFaceChanges List the customers whose approved verifications show different people
+	// (GET /v1/reports/face-changes)
+	GetFaceChanges(w http.ResponseWriter, r *http.Request)
 	// GetSecurityReport The evidence for an ISO 27001 audit
 	// (GET /v1/reports/iso27001)
 	GetSecurityReport(w http.ResponseWriter, r *http.Request, params GetSecurityReportParams)
@@ -557,6 +572,9 @@ type ServerInterface interface {
 	// ChangeUser Change a user's roles
 	// (PUT /v1/users/{user})
 	ChangeUser(w http.ResponseWriter, r *http.Request, user UserID)
+	// SetUserBranch Set a user's branch
+	// (PUT /v1/users/{user}/branch)
+	SetUserBranch(w http.ResponseWriter, r *http.Request, user UserID)
 	// SignOutUser Sign a user out everywhere
 	// (DELETE /v1/users/{user}/logins)
 	SignOutUser(w http.ResponseWriter, r *http.Request, user UserID)
@@ -1094,6 +1112,20 @@ func (siw *ServerInterfaceWrapper) GetAuditProof(w http.ResponseWriter, r *http.
 	handler.ServeHTTP(w, r)
 }
 
+// ResendAudit operation middleware
+func (siw *ServerInterfaceWrapper) ResendAudit(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ResendAudit(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // SearchAudit operation middleware
 func (siw *ServerInterfaceWrapper) SearchAudit(w http.ResponseWriter, r *http.Request) {
 
@@ -1234,6 +1266,58 @@ func (siw *ServerInterfaceWrapper) ListBackupArchives(w http.ResponseWriter, r *
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.ListBackupArchives(w, r)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// RejectBackupChange operation middleware
+func (siw *ServerInterfaceWrapper) RejectBackupChange(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "proposal" -------------
+	var proposal ProposalID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "proposal", r.PathValue("proposal"), &proposal, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "proposal", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.RejectBackupChange(w, r, proposal)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// ApproveBackupChange operation middleware
+func (siw *ServerInterfaceWrapper) ApproveBackupChange(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "proposal" -------------
+	var proposal ProposalID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "proposal", r.PathValue("proposal"), &proposal, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "proposal", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.ApproveBackupChange(w, r, proposal)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -2393,6 +2477,32 @@ func (siw *ServerInterfaceWrapper) RotateClientKey(w http.ResponseWriter, r *htt
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.RotateClientKey(w, r, client, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// SetClientLimits operation middleware
+func (siw *ServerInterfaceWrapper) SetClientLimits(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "client" -------------
+	var client ClientID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "client", r.PathValue("client"), &client, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "client", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetClientLimits(w, r, client)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -3776,6 +3886,20 @@ func (siw *ServerInterfaceWrapper) CheckProvider(w http.ResponseWriter, r *http.
 
 	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		siw.Handler.CheckProvider(w, r, params)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
+// GetFaceChanges operation middleware
+func (siw *ServerInterfaceWrapper) GetFaceChanges(w http.ResponseWriter, r *http.Request) {
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.GetFaceChanges(w, r)
 	}))
 
 	for _, middleware := range siw.HandlerMiddlewares {
@@ -7026,6 +7150,32 @@ func (siw *ServerInterfaceWrapper) ChangeUser(w http.ResponseWriter, r *http.Req
 	handler.ServeHTTP(w, r)
 }
 
+// SetUserBranch operation middleware
+func (siw *ServerInterfaceWrapper) SetUserBranch(w http.ResponseWriter, r *http.Request) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "user" -------------
+	var user UserID
+
+	err = runtime.BindStyledParameterWithOptions("simple", "user", r.PathValue("user"), &user, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandlerFunc(w, r, &InvalidParamFormatError{ParamName: "user", Err: err})
+		return
+	}
+
+	handler := http.Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		siw.Handler.SetUserBranch(w, r, user)
+	}))
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		handler = middleware(handler)
+	}
+
+	handler.ServeHTTP(w, r)
+}
+
 // SignOutUser operation middleware
 func (siw *ServerInterfaceWrapper) SignOutUser(w http.ResponseWriter, r *http.Request) {
 
@@ -7610,12 +7760,15 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/audit/keys/retire", wrapper.RetireAuditKey)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/audit/keys/rotate", wrapper.RotateAuditKey)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/audit/proof/{seq}", wrapper.GetAuditProof)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/audit/resend", wrapper.ResendAudit)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/audit/search", wrapper.SearchAudit)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/audit/trust", wrapper.GetAuditPolicy)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/backup", wrapper.DisableBackup)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/backup", wrapper.GetBackup)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/backup", wrapper.EnableBackup)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/backup/archives", wrapper.ListBackupArchives)
+	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/backup/proposals/{proposal}", wrapper.RejectBackupChange)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/backup/proposals/{proposal}", wrapper.ApproveBackupChange)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/backup/run", wrapper.RunBackup)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/backup/secret", wrapper.ChangeBackupSecret)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/backup/standbys/{standby}", wrapper.RemoveStandby)
@@ -7643,6 +7796,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/clients/{client}/branch", wrapper.SetBranch)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/clients/{client}/keys", wrapper.EndClientOverlap)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/clients/{client}/keys", wrapper.RotateClientKey)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/clients/{client}/limits", wrapper.SetClientLimits)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/cluster", wrapper.GetCluster)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/authority/rotate", wrapper.RotateAuthority)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/cluster/finalise", wrapper.FinaliseVersion)
@@ -7689,6 +7843,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/provider", wrapper.GetProvider)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/provider", wrapper.SetProvider)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/provider/check", wrapper.CheckProvider)
+	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/face-changes", wrapper.GetFaceChanges)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/iso27001", wrapper.GetSecurityReport)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/reports/statistics", wrapper.GetStatistics)
 	m.HandleFunc(http.MethodGet+" "+options.BaseURL+"/v1/rescreening", wrapper.GetRescreening)
@@ -7778,6 +7933,7 @@ func HandlerWithOptions(si ServerInterface, options StdHTTPServerOptions) http.H
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/users", wrapper.InviteUser)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/users/{user}", wrapper.DisableUser)
 	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/users/{user}", wrapper.ChangeUser)
+	m.HandleFunc(http.MethodPut+" "+options.BaseURL+"/v1/users/{user}/branch", wrapper.SetUserBranch)
 	m.HandleFunc(http.MethodDelete+" "+options.BaseURL+"/v1/users/{user}/logins", wrapper.SignOutUser)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/users/{user}/reset", wrapper.ResetUser)
 	m.HandleFunc(http.MethodPost+" "+options.BaseURL+"/v1/verifications", wrapper.Verify)

@@ -23,14 +23,14 @@ type responseOptions struct {
 
 func (s *Server) responseOptionsFor(r *http.Request) responseOptions {
 	test := callerFrom(r).Test != ""
-	if !UsesCurrentVersion(r) {
+	if VersionOf(r) == 1 {
 		return responseOptions{s.texts.English(), false, false, test}
 	}
 	said := s.texts.Negotiate(strings.Join(r.Header.Values("Accept-Language"), ","))
 	if p, err := s.Policies.Active(callerFrom(r).Tenant); err == nil { // on error, use the built-in texts
 		said = said.WithOverrides(p.Settings.Branding.Texts[said.Tag])
 	}
-	return responseOptions{said, true, usesVersion3(r), test}
+	return responseOptions{said, true, VersionOf(r) >= 3, test}
 }
 
 // sessionResponse converts a session to its API form.

@@ -44,7 +44,7 @@ func (s *Server) CreateSession(w http.ResponseWriter, r *http.Request, params ap
 		if err != nil {
 			return err
 		}
-		req.Retakes = UsesCurrentVersion(r)
+		req.Retakes = VersionOf(r) > 1
 		if in.Capture != nil {
 			return s.createWithLink(w, r, c, req, *in.Capture, idem)
 		}
@@ -143,7 +143,7 @@ func (s *Server) ListSessions(w http.ResponseWriter, r *http.Request, params api
 		if err != nil {
 			return err
 		}
-		q.NotCancelled = q.State == state.Expired && usesVersion3(r)
+		q.NotCancelled = q.State == state.Expired && VersionOf(r) >= 3
 		if q != (session.Query{}) {
 			return s.findSessions(w, r, c, q, &params)
 		}
@@ -506,7 +506,7 @@ func (s *Server) GetResult(w http.ResponseWriter, r *http.Request, id api.Sessio
 		if err != nil {
 			return err
 		}
-		if UsesCurrentVersion(r) {
+		if VersionOf(r) > 1 {
 			out.Kind = &x.Kind
 		}
 		if state.IsReauthentication(x.Session) {

@@ -19,7 +19,8 @@ func rolesFromRequest(all []api.Role) []access.Role {
 
 func userResponse(u *staff.User) api.User {
 	out := api.User{Id: u.Id, Name: ptrOrNil(u.Name), Login: ptrOrNil(u.Login), Roles: []api.Role{}, State: api.UserState(u.State), SignedIn: u.Logins,
-		CreatedAt: timeFromNs(u.CreatedNs), CreatedBy: u.CreatedBy, DisabledAt: optionalTime(u.DisabledNs)}
+		CreatedAt: timeFromNs(u.CreatedNs), CreatedBy: u.CreatedBy, DisabledAt: optionalTime(u.DisabledNs), Branch: ptrOrNil(u.Branch),
+		OwnBranch: ptrOrNil(u.OwnBranch)}
 	for _, role := range u.Roles {
 		out.Roles = append(out.Roles, api.Role(role))
 	}
@@ -76,7 +77,8 @@ func (s *Server) InviteUser(w http.ResponseWriter, r *http.Request, params api.I
 			return err
 		}
 		return writeUser(w, http.StatusCreated)(s.Staff.Invite(r.Context(), c,
-			staff.Invitee{Login: derefString(in.Login), Name: derefString(in.Name), Roles: rolesFromRequest(in.Roles)}, idem))
+			staff.Invitee{Login: derefString(in.Login), Name: derefString(in.Name), Roles: rolesFromRequest(in.Roles),
+				Branch: access.Branch{Label: valueOrZero(in.Branch), Own: valueOrZero(in.OwnBranch)}}, idem))
 	})
 }
 
@@ -87,6 +89,16 @@ func (s *Server) ChangeUser(w http.ResponseWriter, r *http.Request, id string) {
 			return err
 		}
 		return writeUser(w, http.StatusOK)(s.Staff.ChangeRoles(r.Context(), c, id, rolesFromRequest(in.Roles)))
+	})
+}
+
+func (s *Server) SetUserBranch(w http.ResponseWriter, r *http.Request, id string) {
+	s.handle(w, r, func(c access.Caller) error {
+		var in api.BranchRequest
+		if _, err := readJSON(r, &in); err != nil {
+			return err
+		}
+		return writeUser(w, http.StatusOK)(s.Staff.ChangeBranch(r.Context(), c, id, in.Branch, in.OwnBranch))
 	})
 }
 

@@ -132,7 +132,7 @@ func (s *Server) createFormSession(r *http.Request, c access.Caller, key *api.Id
 	if again != nil {
 		return again.Id, true, nil
 	}
-	req.Retakes = UsesCurrentVersion(r)
+	req.Retakes = VersionOf(r) > 1
 	if err := s.Sessions.Admit(c, req.Batch); err != nil {
 		return "", false, err
 	}

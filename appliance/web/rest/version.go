@@ -3,28 +3,33 @@ package rest
 import (
 	"errors"
 	"net/http"
-	"slices"
+	"strconv"
 
 	"gatehouse/appliance/api"
+	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 )
 
 // versionHeader is the header in which a client states the API version that it was written for.
 const versionHeader = "Gatehouse-Version"
 
-// UsesCurrentVersion reports whether the client knows version 2 or a later one. A client that names no
-// version gets that of the first release.
-func UsesCurrentVersion(r *http.Request) bool { return len(r.Header.Values(versionHeader)) > 0 }
-
-// usesVersion3 reports whether the client knows the values that version 3 has added.
-func usesVersion3(r *http.Request) bool {
-	return slices.Contains(r.Header.Values(versionHeader), string(api.ApiVersionN3))
+// VersionOf returns the API version that a request names. A client that names none gets that of the first release.
+func VersionOf(r *http.Request) int {
+	newest := 1
+	for _, v := range r.Header.Values(versionHeader) {
+		n, err := strconv.Atoi(v)
+		if err != nil || !api.ApiVersion(v).Valid() { // checkVersion refuses it
+			return access.NewestVersion
+		}
+		newest = max(newest, n)
+	}
+	return newest
 }
 
 func checkVersion(r *http.Request) error {
 	for _, v := range r.Header.Values(versionHeader) {
 		if !api.ApiVersion(v).Valid() {
-			return problem.New(problem.BadValue, "unknown version %.20q; this node knows 2 and 3", v).WithField(versionHeader).
+			return problem.New(problem.BadValue, "unknown version %.20q; this node knows 1 to %d", v, access.NewestVersion).WithField(versionHeader).
 				WithAdvice("send " + versionHeader + ": " + string(api.ApiVersionN3) + ", or leave the header out for the answers of version 1")
 		}
 	}

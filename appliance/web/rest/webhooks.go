@@ -7,6 +7,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/ops/webhook"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
 )
 
 // maxResent limits the events in one resend request, as in the OpenAPI description.
@@ -15,29 +17,33 @@ const maxResent = 200
 func webhookResponse(w *webhook.Webhook) api.Webhook {
 	out := api.Webhook{Id: w.Id, Url: w.Url, CreatedAt: timeFromNs(w.CreatedNs), CreatedBy: w.CreatedBy, Secret: ptrOrNil(w.Secret), Secrets: len(w.Secrets),
 		Waiting: int(w.Backlog.Waiting), Undelivered: int(w.Backlog.GivenUp), Dropped: int(w.Backlog.Dropped), Off: ptrOrNil(w.Off)}
-	if len(w.Types) > 0 {
-		events := make([]api.WebhookEvent, len(w.Types))
-		for i, t := range w.Types {
-			events[i] = api.WebhookEvent(t)
-		}
-		out.Events = &events
-	}
+	out.Events = ptrIf(convertAll[api.WebhookEvent](w.Types), len(w.Types) > 0)
+	out.Kinds = ptrIf(convertAll[api.SessionKind](w.Kinds), len(w.Kinds) > 0)
 	return out
 }
 
-// readWebhookRequest decodes a webhook request. Nil types means all events.
-func readWebhookRequest(r *http.Request) (address string, types []string, hash [32]byte, err error) {
+// readWebhookRequest decodes a webhook request.
+func readWebhookRequest(r *http.Request) (w *command.Webhook, hash [32]byte, err error) {
 	var in api.WebhookRequest
-	if hash, err = readJSON(r, &in); err != nil || in.Events == nil {
-		return in.Url, nil, hash, err
+	if hash, err = readJSON(r, &in); err != nil {
+		return nil, hash, err
 	}
-	if len(*in.Events) == 0 {
-		return "", nil, hash, problem.New(problem.BadValue, "events must name at least one event; leave it out for all").WithField("events")
+	w = &command.Webhook{Url: in.Url, Types: convertAll[string](valueOrZero(in.Events)), Kinds: convertAll[string](valueOrZero(in.Kinds))}
+	switch {
+	case in.Events != nil && len(w.Types) == 0:
+		err = problem.New(problem.BadValue, "events must name at least one event; leave it out for all").WithField("events")
+	case in.Kinds != nil && len(w.Kinds) == 0:
+		err = problem.New(problem.BadValue, "kinds must name at least one kind; leave it out for all").WithField("kinds")
 	}
-	for _, e := range *in.Events {
-		types = append(types, string(e))
+	return w, hash, err
+}
+
+// convertAll converts between the API's enums and the strings of the state.
+func convertAll[To, From ~string](all []From) (out []To) {
+	for _, one := range all {
+		out = append(out, To(one))
 	}
-	return in.Url, types, hash, nil
+	return out
 }
 
 func (s *Server) ListWebhooks(w http.ResponseWriter, r *http.Request) {
@@ -56,7 +62,7 @@ func (s *Server) ListWebhooks(w http.ResponseWriter, r *http.Request) {
 
 func (s *Server) AddWebhook(w http.ResponseWriter, r *http.Request, params api.AddWebhookParams) {
 	s.handle(w, r, func(c access.Caller) error {
-		address, types, hash, err := readWebhookRequest(r)
+		in, hash, err := readWebhookRequest(r)
 		if err != nil {
 			return err
 		}
@@ -64,7 +70,7 @@ func (s *Server) AddWebhook(w http.ResponseWriter, r *http.Request, params api.A
 		if err != nil {
 			return err
 		}
-		made, err := s.Webhooks.Add(r.Context(), c, address, types, idem)
+		made, err := s.Webhooks.Add(r.Context(), c, in.Url, in.Types, in.Kinds, idem)
 		if err != nil {
 			return err
 		}
@@ -74,11 +80,11 @@ func (s *Server) AddWebhook(w http.ResponseWriter, r *http.Request, params api.A
 
 func (s *Server) ChangeWebhook(w http.ResponseWriter, r *http.Request, id string) {
 	s.handle(w, r, func(c access.Caller) error {
-		address, types, _, err := readWebhookRequest(r)
+		in, _, err := readWebhookRequest(r)
 		if err != nil {
 			return err
 		}
-		return writeWebhook(w, http.StatusOK)(s.Webhooks.Change(r.Context(), c, id, address, types))
+		return writeWebhook(w, http.StatusOK)(s.Webhooks.Change(r.Context(), c, id, in.Url, in.Types, in.Kinds))
 	})
 }
 
@@ -176,5 +182,17 @@ func (s *Server) ResendWebhook(w http.ResponseWriter, r *http.Request, id string
 			return err
 		}
 		return writeWebhook(w, http.StatusOK)(s.Webhooks.Resend(r.Context(), c, id, events, idem))
+	})
+}
+
+// warnOfMixedWebhooks adds a warning for each webhook that gets document checks without having asked for them.
+func (s *Server) warnOfMixedWebhooks(c access.Caller, out *api.Status) error {
+	return s.Sources.State.View(func(v *state.View) error {
+		all, err := v.MixedWebhooks(c.Tenant, s.Now())
+		for _, w := range all {
+			out.Warnings = new(append(valueOrZero(out.Warnings), "webhook "+w.Id+" also receives document checks, which a receiver may take for "+
+				"verified people: name its kinds with 'gatehouse webhook change --kind'"))
+		}
+		return err
 	})
 }

@@ -54,7 +54,7 @@ func (s *measurement) forwards(ctx context.Context) (err error) {
 	go discardAll(listener)
 	t := figure.Table{Title: fmt.Sprintf("Forwarding of %d pending events", source.size), Head: []string{"to", "events a second"},
 		Note: "From the first confirmed batch to the last. A file confirms when it is synced, the syslog receiver (TLS, on this machine) when " +
-			"its\nsystem has the bytes."}
+			"it\nanswers the close of the connection."}
 	for _, to := range []struct{ figure, name, address string }{
 		{"audit_forward_file", "a file", "file://" + filepath.Join(s.dir, "forwarded.json")},
 		{"audit_forward_syslog", "syslog", "syslog+tls://" + listener.Addr().String() + "?ca=" + ca},

@@ -11,6 +11,7 @@ import (
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/store/state"
 )
 
 func writeReasons(p *page) error {
@@ -58,7 +59,8 @@ Every [rule set](configuration.md#rule-set) must enforce these rules. Their own 
 
 ## Reasons that need no rule
 
-An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›.`)
+An alert gets the reason of its most serious category, in place of ‹` + ruleset.HitReason + `›. The face of another person's true match gives
+‹` + state.ReasonSameFace + `›, and an approval by the rules that compliance has reopened ‹` + state.ReasonDoubted + `›.`)
 	writeRules(p, rules, english, append(supplied, rules.DescribeImplicit()...))
 
 	p.text("## Refused pictures")

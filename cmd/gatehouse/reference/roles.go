@@ -38,9 +38,8 @@ the tenant: another tenant's data is treated as if it did not exist.`)
 		}
 		p.row(code(string(r)), wording.Role(r), wording.RolePurpose(r))
 	}
-	p.text(`API versions 2 and 3 also withhold suspicions from an operator. That is
-[no security boundary](session-details.md#what-an-operator-is-not-told):
-a request without ‹Gatehouse-Version› gets the score and all signals.
+	p.text(`An operator is [not told](session-details.md#what-an-operator-is-not-told) of screening findings or, from API version 2 on,
+of other suspicions. Operators can be [limited to their branch](../integrate/clients.md#limit-a-credential).
 
 ## Four eyes
 

@@ -232,8 +232,8 @@ func (a *advancedParser) addProfile(d *xmlReader, p *profile) error {
 				} else {
 					a.skipDate(d.withLine(errBirth).Error(), "entry "+p.ID)
 				}
-			case label == bankCode && len(e.Documents) < maxParts:
-				e.addDocument(bankCode, v.Detail.Text, "")
+			case (label == bankCode || strings.HasPrefix(label, walletLabel)) && len(e.Documents) < maxParts:
+				e.addDocument(label, v.Detail.Text, "")
 			default:
 				e.addRemark(labelled(label, cmp.Or(clean(v.Detail.Text), a.values["DetailReference"][v.Detail.Reference].Text)))
 			}

@@ -40,10 +40,15 @@ type Customer struct {
 	Births        []Date
 	Nationalities []string
 	Documents     []string
-	Company       string // a company that the row names beside the customer
+	Parties       []string // companies and people that the row names beside the customer
+	// Unread holds the cells of ignored columns that could be names.
+	Unread []Cell
 	// PlaceholderBirth means that the row has a date such as 1900-01-01, which was left out of Births.
 	PlaceholderBirth bool
 }
+
+// Cell is a value with the header of its column.
+type Cell struct{ Header, Text string }
 
 // CustomerFile is a file of customers, with how its columns were understood.
 type CustomerFile struct {
@@ -63,6 +68,8 @@ type customerReader struct {
 	all    []Customer
 	// columns holds the file's own columns, without those that are added for the reader.
 	columns []Column
+	unknown []int        // the ignored columns that may hold names
+	parts   []partOfName // of each column
 }
 
 // ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
@@ -240,6 +247,9 @@ func customerField(header string) string {
 		return "type"
 	}
 	field := fieldOfHeader(header)
+	if field == "" && partyHeader.MatchString(wordKey(header)) && !detailHeader.MatchString(wordKey(header)) {
+		return "party"
+	}
 	if slices.Contains([]string{"category", "position", "source", "valid_until"}, field) {
 		return ""
 	}
@@ -265,12 +275,12 @@ func (r *customerReader) setHeader(cells []string) error {
 	var headers []string
 	for _, cell := range cells {
 		field := customerField(cell)
-		if field != "" && field != "id" && !takesSeveral(field) && slices.Contains(r.fields, field) {
+		if field != "" && field != "id" && field != "party" && !takesSeveral(field) && slices.Contains(r.fields, field) {
 			return formatErrorf("the column %.40q is a second %s: rename or remove one of the two", cell, field)
 		}
 		r.fields = append(r.fields, field)
 		switch field {
-		case "", "id", "reference", "type", "company":
+		case "", "id", "reference", "type", "company", "party":
 			headers = append(headers, "")
 		case "name":
 			headers = append(headers, field)
@@ -287,6 +297,10 @@ func (r *customerReader) setHeader(cells []string) error {
 		if r.fields[i] == "id" { // the reference is another column
 			r.fields[i] = ""
 		}
+		if r.fields[i] == "" && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
+			r.unknown = append(r.unknown, i)
+		}
+		r.parts = append(r.parts, partInColumn(cell, r.fields[i]))
 		r.columns = append(r.columns, Column{strings.Clone(strings.ToLower(clean(cell))), r.fields[i]})
 	}
 	if !slices.Contains(r.fields, "name") { // for a company's name
@@ -317,8 +331,9 @@ func (r *customerReader) addRow(line int, cells []string) error {
 	if company := r.cell("company"); r.cell("name")+r.cell("given_name")+r.cell("surname") == "" {
 		r.cells[slices.Index(r.fields, "name")] = company
 	} else if strings.ContainsFunc(company, unicode.IsLetter) {
-		c.Company = strings.Clone(clean(company))
+		c.Parties = append(c.Parties, strings.Clone(clean(company)))
 	}
+	r.addOtherNames(&c)
 	for i, field := range r.fields {
 		if field == "birth_date" && placeholderYear.MatchString(r.cells[i]) {
 			r.cells[i], c.PlaceholderBirth = strings.Join(slices.DeleteFunc(splitField(r.cells[i]), placeholderYear.MatchString), ";"), true
@@ -363,13 +378,15 @@ func (r *customerReader) inspect(c *Customer) {
 	if utf8.RuneCountInString(c.Reference) > maxReference || strings.ContainsFunc(c.Reference, isUnloggable) {
 		r.own.report("the reference %.40q must have at most %d characters, on one line", c.Reference, maxReference)
 	}
-	if len(c.Names)+len(c.Births)+len(c.Nationalities)+len(c.Documents) > maxCustomerValues {
+	if len(c.Names)+len(c.Parties)+len(c.Births)+len(c.Nationalities)+len(c.Documents) > maxCustomerValues {
 		r.own.report("the row has more than %d names, dates, nationalities and documents", maxCustomerValues)
 	}
-	if damage := r.own.textDamage(c.Company); damage != "" {
-		r.own.report("the company %.60q %s", c.Company, damage)
+	for _, party := range c.Parties {
+		if damage := r.own.textDamage(party); damage != "" {
+			r.own.report("the company or party %.60q %s", party, damage)
+		}
 	}
-	for _, value := range slices.Concat(c.Names, c.Documents, []string{c.Company}) {
+	for _, value := range slices.Concat(c.Names, c.Documents, c.Parties) {
 		if utf8.RuneCountInString(value) > maxCustomerValue {
 			r.own.report("%.40q has more than %d characters", value, maxCustomerValue)
 		}

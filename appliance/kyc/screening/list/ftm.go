@@ -23,7 +23,8 @@ type ftmEntity struct {
 
 		PassportNumber, IDNumber, TaxNumber, InnCode, RegistrationNumber, OgrnCode, LeiCode, SwiftBic, ImoNumber []string
 
-		Holder, Number  []string // of a Passport or an Identification
+		Holder, Number  []string // of a Passport, an Identification or a CryptoWallet
+		PublicKey       []string // of a CryptoWallet
 		Entity, EndDate []string // of a Sanction
 	}
 }
@@ -98,7 +99,7 @@ func (p *ftmParser) addLine(line []byte) error {
 	switch e.Schema {
 	case "":
 		return formatErrorf("the line is no entity, because it has no schema: use entities.ftm.json")
-	case "Passport", "Identification":
+	case "Passport", "Identification", "CryptoWallet":
 		return p.addDocuments(&e)
 	case "Sanction":
 		for _, id := range v.Entity {
@@ -119,7 +120,7 @@ func (p *ftmParser) addDocuments(e *ftmEntity) error {
 		country = p.countries.code(v.Country[0])
 	}
 	id := CleanID(v.Holder[0])
-	for _, number := range slices.Concat(v.Number, v.PassportNumber) {
+	for _, number := range slices.Concat(v.Number, v.PassportNumber, v.PublicKey) {
 		p.documents[id] = append(p.documents[id], Document{e.Schema, number, country})
 	}
 	if len(p.documents[id]) > maxParts {

@@ -126,6 +126,9 @@ func ofacKind(name string) Kind {
 	return Person // including unknown types, so that customers are screened against them
 }
 
+// walletLabel begins the type of a wallet's address, which is matched like a document number.
+const walletLabel = "Digital Currency Address"
+
 var (
 	// aliasRemark matches a weak alias. The Treasury lists strong aliases in a separate file.
 	aliasRemark = regexp.MustCompile(`^(?:[afn]\.k\.a\.) '(.*)'$`)
@@ -134,6 +137,8 @@ var (
 	countryRemark = regexp.MustCompile(`^(?:alt\. )?(?:nationality|citizen) (.*)$`)
 	// bankRemark matches a bank's code, which need not have a digit as other numbers do.
 	bankRemark = regexp.MustCompile(`^(?:alt\. )?SWIFT/BIC:? ([A-Z0-9][A-Z0-9 ]+[A-Z0-9])(?: \(([^)]*)\))?$`)
+	// walletRemark matches the address of a digital currency, with its label.
+	walletRemark = regexp.MustCompile(`^(?:alt\. )?(` + walletLabel + ` - \w+) ([\w:]{20,})$`)
 	// documentRemark matches a document type, a number that may start with a series ("RL 1794375") and
 	// contain brackets, and a country in brackets.
 	documentRemark = regexp.MustCompile(
@@ -154,6 +159,8 @@ func (g *builder) parseRemarks(e *Entry, t *csvTable, text string) {
 			}
 		} else if m := countryRemark.FindStringSubmatch(part); m != nil {
 			e.addNationality(g.countries.code(m[1]))
+		} else if m := walletRemark.FindStringSubmatch(part); m != nil {
+			e.addDocument(m[1], m[2], "")
 		} else if m := bankRemark.FindStringSubmatch(part); m != nil {
 			e.addDocument(bankCode, m[1], g.countries.code(m[2]))
 		} else if m := documentRemark.FindStringSubmatch(part); m != nil && !strings.Contains(m[1], "Phone") && !strings.HasPrefix(m[1], "Linked To") {

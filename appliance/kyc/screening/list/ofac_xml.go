@@ -164,7 +164,7 @@ var ofacNote = regexp.MustCompile(`(?i)website|e-?mail|phone|\bdate\b|\byear\b|t
 // addOFACDetail keeps a detail as a document if it is an identifying number, and otherwise as a remark.
 func (r *record) addOFACDetail(kind, value, country string) {
 	kind = clean(kind)
-	if kind == bankCode || strings.ContainsAny(value, "0123456789") && !ofacNote.MatchString(kind) {
+	if kind == bankCode || strings.HasPrefix(kind, walletLabel) || strings.ContainsAny(value, "0123456789") && !ofacNote.MatchString(kind) {
 		r.documents = append(r.documents, Document{kind, value, country})
 	} else {
 		r.remarks = append(r.remarks, labelled(kind, value))

@@ -69,7 +69,9 @@ func fieldOfHeader(header string) string {
 		return "birth_date"
 	case "nationalities", "nationality", "citizenship", "citizenships", "staatsangehorigkeit", "nationalitat", "nationalite", "nacionalidad":
 		return "nationalities"
-	case "documents", "document", "documentnumber", "documentnumbers", "documentno", "passport", "passportnumber", "passportno", "nationalid",
+	case "wallet", "walletaddress", "wallets", "btcaddress", "bitcoinaddress", "ethaddress", "cryptoaddress", "digitalcurrencyaddress",
+		"documents", "document", "documentnumber", "documentnumbers", "documentno",
+		"passport", "passportnumber", "passportno", "nationalid",
 		"passnummer", "ausweisnummer", "passeport", "pasaporte":
 		return "documents"
 	case "category", "kategorie", "categorie", "categoria":

@@ -45,6 +45,8 @@ func TestAsPublished(t *testing.T) {
 			"[Passport C123456(0) (PA) National ID No. 12/ABC(N)012345 (MM)]"},
 		{"other documents", sdn("Passport Booklet: A1234567; Personal ID Card 12345678; N.I.E. X-1234567-B (Spain)"),
 			documents, "[Passport Booklet A1234567 Personal ID Card 12345678 N.I.E. X-1234567-B (ES)]"},
+		{"wallets", sdn("Digital Currency Address - XBT 1Q2TWHE3GMdB6BZKafqwxXtWAWgFt5Jvm3; alt. Digital Currency Address - ETH 0x00aa00bb00cc00dd00ee00ff"),
+			documents, "[Digital Currency Address - XBT 1Q2TWHE3GMdB6BZKafqwxXtWAWgFt5Jvm3 Digital Currency Address - ETH 0x00aa00bb00cc00dd00ee00ff]"},
 		{"no documents", sdn("Passport issued 21 Jun 1992 in Amman; Phone Number 12345678; Linked To: UTOPIA S.A.S. 20000"), documents, "[]"},
 	} {
 		if all := entries(t, text(c.name, []byte(c.file))); len(all) != 1 || fmt.Sprint(c.part(all[0])) != c.want {

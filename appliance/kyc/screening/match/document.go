@@ -55,7 +55,8 @@ func normaliseNumber(s string) string {
 // numberLabel matches what people write before a number to say what it is. V- and E- mark Venezuelan identity
 // numbers. Other letters are a series, and belong to the number.
 var numberLabel = regexp.MustCompile(`(?i)^\s*(?:(?:imo|mmsi)[\s.:#-]*|[ve]\s?-\s*|n[º°][\s.:]*|` +
-	`(?:passport|pasaporte|c[eé]dula|number|no|nr|id|c\.?c|c\.?i|dni|nit|nif|rif|ruc|rut|cpf|cnpj|curp|rfc|cnic|inn|ogrn|ssn|tin|msn)[\s.:#-]+)+`)
+	`(?:passport|pasaporte|c[eé]dula|number|no|nr|id|c\.?c|c\.?i|dni|nit|nif|rif|ruc|rut|cpf|cnpj|curp|rfc|cnic|inn|ogrn|ssn|tin|msn|` +
+	`digital currency address|wallet|xbt|btc|bitcoin|eth|ethereum|ltc|litecoin|xmr|monero|usdt|trx|tron)[\s.:#-]+)+`)
 
 // trimLabel removes the label before a number: IMO 9187629, V-5.892.464.
 func trimLabel(number string) string { return number[len(numberLabel.FindString(number)):] }

@@ -6,12 +6,10 @@
 // has confirmed, and unconfirmed events are sent again. Receivers can detect duplicates and gaps by an
 // event's log and seq fields.
 //
-// A file confirms by fsync. Syslog has no acknowledgement, so a sender can only know that the receiver's
-// kernel has accepted the bytes: the cursor advances when the connection is still open and its send queue is
-// empty (SIOCOUTQ). A receiver that crashes loses the events that it has accepted but not stored, which shows
-// as a gap in seq. To resend everything, remove the sink's cursor file while the node is stopped (the sink
-// must not have from=now). After a reconnection, a receiver may read the same events from both the old and
-// the new connection.
+// A file confirms by fsync. Syslog has no acknowledgement, and that of TCP says only that the receiver's kernel has the
+// bytes. So a sink closes its side of the connection every few seconds, and takes the receiver's own orderly close as
+// proof that it has read everything before. If the connection ends in any other way, all of its events are sent again. A
+// receiver that crashes still loses what it has read but not stored, which shows as a gap in seq: see Resend.
 //
 // A message is as long as its event, up to 17 KiB. RFC 5425 receivers must accept 2 KiB and should accept 8
 // KiB. If a receiver truncates longer messages, the operator either raises its limit or sets the sink's max

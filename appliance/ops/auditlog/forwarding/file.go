@@ -130,3 +130,8 @@ func (f *fileReceiver) wasRotated() bool {
 	f.log.Info("the sink's file was rotated: reopening it", "path", f.path, "by", why)
 	return true
 }
+
+// confirm has nothing to do, because send has synced the file.
+func (*fileReceiver) confirm(context.Context) error { return nil }
+
+func (*fileReceiver) isBroken() bool { return false }

@@ -1,6 +1,9 @@
 package forwarding
 
-import "fmt"
+import (
+	"fmt"
+	"maps"
+)
 
 // Positions returns each sink's encoded cursor, for the nodes that are not forwarding. A node that takes over
 // resends everything after the last positions that it received.
@@ -9,7 +12,7 @@ func (f *Forwarder) Positions() map[string][]byte {
 	for _, s := range f.sinks {
 		s.mu.Lock()
 		if s.initialised {
-			all[s.target.Name] = encodeCursor(s.target.Name, s.at)
+			all[s.target.Name] = encodeCursor(s.target.Name, s.confirmed)
 		}
 		s.mu.Unlock()
 	}
@@ -42,6 +45,6 @@ func (s *sink) adoptLeaderPositions() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fromLeader != nil {
-		s.at, s.fromLeader, s.initialised, s.changed = s.fromLeader, nil, true, true
+		s.at, s.confirmed, s.fromLeader, s.initialised, s.changed = s.fromLeader, maps.Clone(s.fromLeader), nil, true, true
 	}
 }

@@ -40,7 +40,7 @@ type Config struct {
 	// ID and the program version.
 	Host, Node, Version string
 
-	// Timeout limits connecting and each step of a transfer (10 s).
+	// Timeout limits connecting and each step of a transfer, and is the time between confirmations (10 s).
 	Timeout time.Duration
 	// Backoff returns the delay after n consecutive failures (random, 1 s to 60 s).
 	Backoff func(n int) time.Duration

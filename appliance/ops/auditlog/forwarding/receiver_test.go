@@ -172,6 +172,7 @@ func (r *receiver) sink(options string) string {
 
 // take reads messages until the connection ends, and drops a partial one.
 func take(r *receiver, c net.Conn) {
+	defer c.Close()
 	if shaker, ok := c.(*tls.Conn); ok && shaker.Handshake() != nil {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -19,6 +20,8 @@ const (
 	// after a crash.
 	unsavedEvents = 1000
 	unsavedTime   = time.Second
+	// lastConfirmation is how long a stopping node waits for the receiver.
+	lastConfirmation = time.Second
 	// batchDelay is how long an idle sink waits for more events after the first, so that a file is not synced
 	// for each one.
 	batchDelay = 100 * time.Millisecond
@@ -28,8 +31,12 @@ const (
 type receiver interface {
 	// append adds an event, a line of JSON, to a batch.
 	append(batch, line []byte) []byte
-	// send returns nil once the batch is confirmed.
+	// send returns nil once the batch has left. After an error, the batches since the last confirm may be lost too.
 	send(ctx context.Context, batch []byte) error
+	// confirm returns nil if the receiver has all batches since the last call.
+	confirm(ctx context.Context) error
+	// isBroken reports whether confirm would fail at once.
+	isBroken() bool
 	close()
 }
 
@@ -40,16 +47,18 @@ type sink struct {
 	out    receiver
 	wakeup chan struct{}
 
-	batch   []byte
-	limit   int                     // current batch size limit; shrinks after a failure
-	unsaved int                     // events sent since the cursor was saved
-	changed bool                    // the cursor differs from the saved one
-	saved   time.Time               // last attempt to save the cursor
-	saveErr error                   // result of that attempt
-	waits   map[string]pendingEvent // used only by Forwarder.pollSinks
+	batch       []byte
+	limit       int                     // current batch size limit; shrinks after a failure
+	unsaved     int                     // events sent since the cursor was saved
+	changed     bool                    // the cursor differs from the saved one
+	saved       time.Time               // last attempt to save the cursor
+	saveErr     error                   // result of that attempt
+	unconfirmed time.Time               // when the oldest unconfirmed batch was sent; zero if there is none
+	waits       map[string]pendingEvent // used only by Forwarder.pollSinks
 
 	mu          sync.Mutex
-	at          positions
+	at          positions // how far the logs were sent
+	confirmed   positions // how far the receiver is known to have them; the cursor
 	fromLeader  positions // positions received from the leader; nil if there are no new ones
 	initialised bool      // the start positions in at have been set
 	sent        uint64
@@ -67,9 +76,7 @@ func newSink(c *Config, t Target) (*sink, error) {
 		if _, err := t.tlsConfig(); err != nil { // not fatal: the files are read again for each connection
 			c.Log.Error("a sink's certificates cannot be used", "sink", t.Name, "error", err)
 		}
-		m := newSyslogFormatter(c.Host, c.Node, c.Version)
-		m.maxSize = t.maxSize
-		s.out = &syslogReceiver{target: t, timeout: c.Timeout, syslogFormatter: m}
+		s.out = c.newSyslogReceiver(t)
 	case KindFile:
 		s.out = &fileReceiver{path: t.path, log: c.Log}
 	default:
@@ -89,6 +96,7 @@ func newSink(c *Config, t Target) (*sink, error) {
 	} else {
 		s.at = positions{}
 	}
+	s.confirmed = maps.Clone(s.at)
 	return s, nil
 }
 
@@ -126,6 +134,9 @@ func (s *sink) run(ctx context.Context) error {
 		}
 		failures = 0
 	}
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastConfirmation)
+	defer cancel()
+	_ = s.confirm(last, true) // without it, the next start sends these events again
 	s.saveCursor(true)
 	if errors.Is(s.saveErr, disk.ErrSync) {
 		return s.saveErr
@@ -138,7 +149,11 @@ func (s *sink) run(ctx context.Context) error {
 // delay the others.
 func (s *sink) sendRound(ctx context.Context) (more bool, err error) {
 	defer s.saveCursor(false)
-	if s.IsLeader != nil && !s.IsLeader() {
+	leads := s.IsLeader == nil || s.IsLeader()
+	if err := s.confirm(ctx, !leads); err != nil {
+		return false, err
+	}
+	if !leads {
 		s.adoptLeaderPositions()
 		return false, nil
 	}
@@ -180,7 +195,7 @@ func (s *sink) initPositions(logs []string) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.at, s.initialised, s.changed = at, true, true
+	s.at, s.confirmed, s.initialised, s.changed = at, maps.Clone(at), true, true
 	return nil
 }
 
@@ -215,13 +230,14 @@ func (s *sink) sendBatch(ctx context.Context, h logHead) (left bool, err error) 
 	next, err := s.fillBatch(ctx, h, at.next)
 	if next > at.next { // send the events before an unreadable one
 		if err := s.out.send(ctx, s.batch); err != nil {
-			// Shrink the batch, or a receiver that cannot accept all of it within the timeout would get the
-			// same batch for ever.
-			s.limit = max(s.limit/2, 1)
-			return false, fmt.Errorf("%w: %w", ErrUndelivered, err)
+			return false, s.rewind(err)
+		}
+		s.setPosition(h.key, position{h.origin, next}, int(next-at.next))
+		// After a failure each batch is confirmed, so that a receiver that often breaks the connection still gets on.
+		if err := s.confirm(ctx, s.target.Kind == KindFile || s.limit < maxBatch); err != nil {
+			return false, err
 		}
 		s.limit = min(2*s.limit, maxBatch)
-		s.setPosition(h.key, position{h.origin, next}, int(next-at.next))
 		s.saveCursor(false)
 	}
 	if err != nil {
@@ -258,12 +274,38 @@ func (s *sink) fillBatch(ctx context.Context, h logHead, from int64) (next int64
 
 // setPosition sets the position in a log and counts the events that were sent.
 func (s *sink) setPosition(key string, to position, events int) {
-	s.unsaved += events
-	s.changed = true
+	if s.unsaved += events; s.unconfirmed.IsZero() {
+		s.unconfirmed = time.Now()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.at[key] = to
 	s.sent += uint64(events)
+}
+
+// confirm advances the cursor to what was sent, if the receiver confirms that, and otherwise goes back to the cursor.
+// Unless now is set, it waits until the oldest batch is as old as the timeout, because it costs a connection.
+func (s *sink) confirm(ctx context.Context, now bool) error {
+	if s.unconfirmed.IsZero() || !now && !s.out.isBroken() && time.Since(s.unconfirmed) < s.Timeout {
+		return nil
+	}
+	if err := s.out.confirm(ctx); err != nil {
+		return s.rewind(err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.confirmed, s.unconfirmed, s.changed = maps.Clone(s.at), time.Time{}, true
+	return nil
+}
+
+// rewind goes back to the cursor after a failure, and returns that as ErrUndelivered. It shrinks the batch, or a receiver
+// that cannot accept all of it within the timeout would get the same batch for ever.
+func (s *sink) rewind(cause error) error {
+	s.limit = max(s.limit/2, 1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.at, s.unconfirmed = maps.Clone(s.confirmed), time.Time{}
+	return fmt.Errorf("%w: %w", ErrUndelivered, cause)
 }
 
 // saveCursor saves the cursor if that is due or now is set. The sink continues after a failure, because
@@ -273,7 +315,7 @@ func (s *sink) saveCursor(now bool) {
 		return
 	}
 	s.saved = s.Now()
-	s.saveErr = writeCursor(s.path, s.target.Name, s.at)
+	s.saveErr = writeCursor(s.path, s.target.Name, s.confirmed)
 	if s.saveErr == nil {
 		s.unsaved, s.changed = 0, false
 	}

@@ -12,7 +12,7 @@ import (
 // SinkStatus describes one sink. The lag is as of the last poll.
 type SinkStatus struct {
 	Name, Kind string
-	Sent       uint64    // events confirmed since the start
+	Sent       uint64    // events sent since the start, repeats included
 	Lag        int64     // events not yet sent
 	LagSeconds float64   // age of the oldest unsent event
 	Alarm      bool      // the oldest unsent event is older than Config.AlarmAfter, or the sink has been failing for that long

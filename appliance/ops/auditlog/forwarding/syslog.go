@@ -32,12 +32,15 @@ type syslogReceiver struct {
 	c       *syslogConn
 }
 
+func (c *Config) newSyslogReceiver(t Target) *syslogReceiver {
+	m := newSyslogFormatter(c.Host, c.Node, c.Version)
+	m.maxSize = t.maxSize
+	return &syslogReceiver{target: t, timeout: c.Timeout, syslogFormatter: m}
+}
+
 func (s *syslogReceiver) append(batch, line []byte) []byte { return s.appendFrame(batch, line) }
 
 func (s *syslogReceiver) send(ctx context.Context, batch []byte) error {
-	if s.c != nil && s.c.isClosed() {
-		s.close()
-	}
 	if s.c == nil {
 		c, err := s.connect(ctx)
 		if err != nil {
@@ -52,6 +55,39 @@ func (s *syslogReceiver) send(ctx context.Context, batch []byte) error {
 	}
 	return err
 }
+
+func (s *syslogReceiver) isBroken() bool { return s.c != nil && s.c.isClosed() }
+
+// confirm ends the connection. It returns nil if the receiver answers that by ending it too, which it can do only after
+// it has read all that was sent. A receiver that is killed with unread data resets the connection instead.
+func (s *syslogReceiver) confirm(ctx context.Context) error {
+	c := s.c
+	if s.c = nil; c == nil {
+		return nil
+	}
+	defer c.raw.Close()
+	if c.isClosed() {
+		return c.err
+	}
+	if err := c.tls.CloseWrite(); err != nil {
+		return err
+	}
+	_ = c.raw.CloseWrite() // for a proxy that knows no TLS; it fails if the receiver was quicker
+	within, cancel := context.WithTimeout(ctx, s.timeout)
+	defer cancel()
+	select {
+	case <-within.Done():
+		return fmt.Errorf("the receiver has not read the events within %v", s.timeout)
+	case <-c.end:
+	}
+	if errors.Is(c.err, errClosed) {
+		return nil
+	}
+	return c.err
+}
+
+// errClosed means that the receiver has ended the connection in an orderly way.
+var errClosed = errors.New("the receiver closed the connection")
 
 func (s *syslogReceiver) close() {
 	if s.c != nil {
@@ -106,7 +142,7 @@ type syslogConn struct {
 func (c *syslogConn) readUntilClosed() {
 	_, err := io.Copy(io.Discard, c.tls)
 	if c.err = err; err == nil {
-		c.err = errors.New("the receiver closed the connection")
+		c.err = errClosed
 	}
 	close(c.end)
 	c.tls.Close()
@@ -178,7 +214,7 @@ func unackedBytes(c *net.TCPConn) (left int, err error) {
 		return 0, fmt.Errorf("cannot read the TCP send queue: %w", err)
 	}
 	if info.State != unix.BPF_TCP_ESTABLISHED {
-		return 0, errors.New("the receiver closed the connection")
+		return 0, errClosed
 	}
 	return left, nil
 }

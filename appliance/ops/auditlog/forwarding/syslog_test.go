@@ -62,9 +62,6 @@ func TestSyslogCarriesEveryEvent(t *testing.T) {
 		s := h.Status()[0]
 		return s.Sent == 2505 && s.Lag == 0 && s.LagSeconds == 0 && s.LastError == "" && s.Kind == forwarding.KindSyslog && !s.Alarm
 	})
-	if r.calls != 1 {
-		t.Errorf("%d connections", r.calls)
-	}
 }
 
 func TestRestartGoesOnWhereItStopped(t *testing.T) {
@@ -118,23 +115,51 @@ func TestReceiverRestarts(t *testing.T) {
 	t.Parallel()
 	r, l := newReceiver(t).open(), newLogs()
 	h := newHarness(t, l, r.sink(""))
-	ended := make(chan struct{}, 4)
-	r.serving(func(r *receiver, c net.Conn) {
-		take(r, c)
-		ended <- struct{}{}
-	})
 	h.begin()
-	for n := range uint64(4) {
+	for range 4 {
 		l.add(tenant, 50)
-		h.sent(50 * (n + 1)) // only then is the connection idle
-		r.has(l, tenant)
+		r.hasAll(l, tenant)
 		r.hangUp()
-		<-ended // the sender has noticed, and closed its side
 		r.close()
 		r.open()
 	}
-	if h.said.count("are not forwarded") != 0 {
-		t.Error("a connection that was closed while it was idle counts as a failure")
+}
+
+// The kernel of a receiver that hangs takes a few events as if all were well. They count as sent only once it has read them.
+func TestReceiverHangs(t *testing.T) {
+	t.Parallel()
+	r, l := newReceiver(t), newLogs()
+	r.serving(blocked)
+	r.open()
+	l.add(tenant, 10)
+	h := newHarness(t, l, r.sink(""))
+	h.config.Timeout = 500 * time.Millisecond
+	h.begin()
+	testwait.For(t, "the status to show it", func() bool { s := h.Status()[0]; return s.Lag == 10 && strings.Contains(s.LastError, "has not read") })
+	r.serving(take)
+	r.hasAll(l, tenant)
+}
+
+func TestResend(t *testing.T) {
+	t.Parallel()
+	r, l := newReceiver(t).open(), newLogs()
+	l.add(tenant, 30)
+	l.add(system, 5)
+	f, err := forwarding.New(newHarness(t, l, r.sink("")).config)
+	must(t, err)
+	if n, err := f.Resend(t.Context(), forwarding.Range{Log: tenant, From: 10, To: 20}); n != 10 || err != nil {
+		t.Errorf("%d events, %v", n, err)
+	}
+	same(t, "a range", r.events(tenant), l.want(tenant)[10:20])
+	for of, want := range map[forwarding.Range]int64{{}: 35, {Since: time.Now().Add(time.Hour)}: 0, {Until: time.Unix(1, 0)}: 0} {
+		if n, err := f.Resend(t.Context(), of); n != want || err != nil {
+			t.Errorf("%+v: %d events, %v", of, n, err)
+		}
+	}
+	for _, of := range []forwarding.Range{{Log: "ten_none"}, {Sink: "other"}} {
+		if _, err := f.Resend(t.Context(), of); !errors.Is(err, forwarding.ErrRange) {
+			t.Errorf("%+v: %v", of, err)
+		}
 	}
 }
 
@@ -212,9 +237,6 @@ func TestSlowReceiver(t *testing.T) {
 	h.config.Timeout = 10 * time.Second // it is slow, and so may the machine be
 	h.begin()
 	r.has(l, tenant)
-	if r.calls != 1 {
-		t.Errorf("%d connections", r.calls)
-	}
 }
 
 type slow struct{ net.Conn }
@@ -235,7 +257,6 @@ func TestReceiverThatTakesLittle(t *testing.T) {
 	h := newHarness(t, l, r.sink(""))
 	h.config.Timeout = 200 * time.Millisecond
 	h.begin()
-	h.sent(700)
 	testwait.For(t, "all arrive", func() bool {
 		got := map[string]bool{}
 		for _, e := range r.events(tenant) {
@@ -252,8 +273,7 @@ func (h halting) Read(b []byte) (int, error) {
 	return h.Conn.Read(b)
 }
 
-// If the connection ends inside a frame, the batch is resent. It exceeds the receiver's socket buffer, so it
-// was not confirmed.
+// If the connection ends inside a frame, the batch is resent.
 func TestReceiverClosesInsideAFrame(t *testing.T) {
 	t.Parallel()
 	for name, after := range map[string]int{"in the length": 2, "in the header": 40, "in a later event": 40_001} {
@@ -272,11 +292,6 @@ func TestReceiverClosesInsideAFrame(t *testing.T) {
 			h.begin()
 			if copies := r.hasAll(l, tenant); copies == 0 && after > 1000 {
 				t.Error("the batch did not come again")
-			}
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			if r.calls != 2 {
-				t.Errorf("%d connections", r.calls)
 			}
 		})
 	}
@@ -297,7 +312,7 @@ func (c *cutting) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// The cursor advances only when the receiver's kernel has the whole batch, so a crash loses nothing.
+// The cursor advances only when the receiver has read the whole batch, so a crash loses nothing.
 func TestCursorWaitsForTheReceiver(t *testing.T) {
 	t.Parallel()
 	r, l := newReceiver(t).open(), newLogs()
@@ -316,11 +331,10 @@ func TestCursorWaitsForTheReceiver(t *testing.T) {
 	h.begin()
 	testwait.For(t, "the receiver is found stuck", func() bool { return h.Status()[0].LastError != "" })
 	h.end()
-	// A few events may fit a receive buffer, once the batch is small enough.
 	var next int
 	if _, after, ok := strings.Cut(h.cursor(), tenant+"/e1 "); !ok {
 		t.Fatalf("cursor %s", h.cursor())
-	} else if _, err := fmt.Sscan(after, &next); err != nil || next >= 500 {
+	} else if _, err := fmt.Sscan(after, &next); err != nil || next != 5 {
 		t.Fatalf("the cursor is at %d (%v)", next, err)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"gatehouse/appliance/api"
@@ -37,6 +38,7 @@ Example:
 					return nil
 				})
 				fs.Func("branch", "`LABEL` under which reports count the client's sessions", func(s string) error { n.request.Branch = &s; return nil })
+				defineLimits(fs, &n.request.OwnBranch, &n.request.MinimumApiVersion)
 				fs.StringVar(&n.certificate, "certificate", "", "PEM `FILE` with the client's certificate")
 				n.out, n.force = defineProfileOutFlags(fs)
 				n.key = cli.DefineIdempotencyKey(fs)
@@ -72,10 +74,32 @@ Example:
 			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return setBranch },
 		},
 		{
+			Name: "client limit", Args: "CLIENT [--branch LABEL] [--own-branch] [--minimum-api-version N]", Online: true,
+			Summary: "limit a client to its branch, or to newer API versions",
+			Manual: `
+With --own-branch, the client reaches only the sessions and figures of its branch, and
+can have no role but operator. --own-branch=false and --minimum-api-version 1 lift the
+limits. What you leave out stays as it is.
+
+Example:
+  gatehouse client limit cli_06c2t0e6o1qk5f3b2a1s9d8f7g --own-branch --minimum-api-version 2`,
+			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				var to api.ClientLimits
+				fs.Func("branch", "`LABEL` of the client's branch", func(s string) error { to.Branch = &s; return nil })
+				defineLimits(fs, &to.OwnBranch, &to.MinimumApiVersion)
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					if len(args) != 1 || to == (api.ClientLimits{}) {
+						return fmt.Errorf("%w: requires CLIENT, and --own-branch or --minimum-api-version N", cli.ErrUsage)
+					}
+					return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.SetClientLimits(ctx, args[0], to) }, describeClient)
+				}
+			},
+		},
+		{
 			Name: "client revoke", Args: "CLIENT", Online: true, Summary: "revoke a client's credential immediately",
 			Manual: `
 The client's key or certificate is refused from now on. This cannot be undone. To
-restore access, create a new client.
+restore access, create a new client. The last tenant_admin cannot be revoked.
 
 Example:
   gatehouse client revoke cli_06c2t0e6o1qk5f3b2a1s9d8f7g`,
@@ -84,9 +108,7 @@ Example:
 					if err := cli.CheckArgs(args, "CLIENT"); err != nil {
 						return err
 					}
-					return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.RevokeClient(ctx, args[0]) }, func(r *api.Client) string {
-						return describeClients(&api.Clients{Clients: []api.Client{*r}})
-					})
+					return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.RevokeClient(ctx, args[0]) }, describeClient)
 				}
 			},
 		},
@@ -97,8 +119,41 @@ func setBranch(ctx context.Context, c *cli.Call, args []string) error {
 	if err := cli.CheckArgs(args, "CLIENT", "LABEL"); err != nil {
 		return err
 	}
-	return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.SetBranch(ctx, args[0], args[1]) },
-		func(r *api.Client) string { return describeClients(&api.Clients{Clients: []api.Client{*r}}) })
+	return cli.CallAndPrint(c, func(n *client.Client) (*api.Client, error) { return n.SetBranch(ctx, args[0], args[1]) }, describeClient)
+}
+
+// defineLimits defines the flags that limit a client. A flag that is not given leaves its value nil, because an earlier
+// node refuses members that it does not know.
+func defineLimits(fs *flag.FlagSet, ownBranch **bool, minVersion **int) {
+	defineOwnBranch(fs, ownBranch)
+	fs.Func("minimum-api-version", "refuse requests for an API version below `N`", func(s string) error {
+		n, err := strconv.Atoi(s)
+		*minVersion = &n
+		return err
+	})
+}
+
+func defineOwnBranch(fs *flag.FlagSet, own **bool) {
+	fs.BoolFunc("own-branch", "reach only the sessions of the branch", func(s string) error {
+		is, err := strconv.ParseBool(s)
+		*own = &is
+		return err
+	})
+}
+
+// describeBranch returns the branch for a line of a list, or "" if there is none.
+func describeBranch(label *string, own *bool) string {
+	switch {
+	case label == nil:
+		return ""
+	case cli.ValueOr(own, false):
+		return "  only branch " + cli.OneLine(*label)
+	}
+	return "  branch " + cli.OneLine(*label)
+}
+
+func describeClient(c *api.Client) string {
+	return describeClients(&api.Clients{Clients: []api.Client{*c}})
 }
 
 type clientCreateFlags struct {
@@ -164,8 +219,9 @@ func describeClients(all *api.Clients) string {
 		if c.TokenSubject != nil {
 			fmt.Fprintf(&w, "  subject %s", cli.OneLine(*c.TokenSubject))
 		}
-		if c.Branch != nil {
-			fmt.Fprintf(&w, "  branch %s", cli.OneLine(*c.Branch))
+		w.WriteString(describeBranch(c.Branch, c.OwnBranch))
+		if c.MinimumApiVersion != nil {
+			fmt.Fprintf(&w, "  API version %d or later", *c.MinimumApiVersion)
 		}
 		w.WriteByte('\n')
 	}

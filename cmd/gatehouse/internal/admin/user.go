@@ -36,6 +36,8 @@ Example:
 				roles := defineRoles(fs)
 				name := fs.String("name", "", "the person's `NAME`, as shown to colleagues")
 				login := fs.String("login", "", "`NAME` to sign in with, without spaces (default: chosen by the person)")
+				fs.Func("branch", "`LABEL` under which reports count the user's sessions", func(s string) error { u.Branch = &s; return nil })
+				defineOwnBranch(fs, &u.OwnBranch)
 				key := cli.DefineIdempotencyKey(fs)
 				return func(ctx context.Context, c *cli.Call, args []string) error {
 					if len(args) > 0 || len(*roles) == 0 {
@@ -62,11 +64,32 @@ Example:
 					return cli.CallAndPrint(c, func(n *client.Client) (*api.Users, error) { return fetchAllUsers(ctx, n) }, func(all *api.Users) string {
 						var w strings.Builder
 						for _, u := range all.Users {
-							fmt.Fprintf(&w, "%s  %-8s  %d signed in  %s  %s\n", u.Id, u.State, u.SignedIn, cli.JoinCommas(u.Roles),
-								cli.OneLine(strings.TrimSpace(cli.ValueOr(u.Name, "")+" "+cli.ValueOr(u.Login, ""))))
+							fmt.Fprintf(&w, "%s  %-8s  %d signed in  %s  %s%s\n", u.Id, u.State, u.SignedIn, cli.JoinCommas(u.Roles),
+								cli.OneLine(strings.TrimSpace(cli.ValueOr(u.Name, "")+" "+cli.ValueOr(u.Login, ""))), describeBranch(u.Branch, u.OwnBranch))
 						}
 						return w.String()
 					})
+				}
+			},
+		},
+		{
+			Name: "user branch", Args: "USER LABEL [--own-branch]", Online: true, Summary: "set a user's branch, or limit the user to it",
+			Manual: `
+Reports count the user's future sessions under the label; an empty one ("") removes it.
+With --own-branch, the user sees only that branch's sessions and figures, and can have no
+role but operator. --own-branch=false lifts the limit. The user is signed out everywhere.
+
+Example:
+  gatehouse user branch usr_06c2t0e6o1qk5f3b2a1s9d8f7g "Old Town" --own-branch`,
+			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
+				var to api.BranchRequest
+				defineOwnBranch(fs, &to.OwnBranch)
+				return func(ctx context.Context, c *cli.Call, args []string) error {
+					if err := cli.CheckArgs(args, "USER", "LABEL"); err != nil {
+						return err
+					}
+					to.Branch = args[1]
+					return cli.CallAndPrint(c, func(n *client.Client) (*api.User, error) { return n.SetUserBranch(ctx, args[0], to) }, describeUser)
 				}
 			},
 		},

@@ -17,7 +17,7 @@ import (
 )
 
 func AuditCommands() []cli.Command {
-	return slices.Concat(auditReadCommands(), []cli.Command{searchCommand(), exportCommand()}, auditKeyCommands(), auditorCommands())
+	return slices.Concat(auditReadCommands(), []cli.Command{searchCommand(), exportCommand(), resendCommand()}, auditKeyCommands(), auditorCommands())
 }
 
 // auditReadCommands returns the commands that read the audit log.

@@ -20,7 +20,7 @@ import (
 
 func BackupCommands() []cli.Command {
 	return []cli.Command{backupSecretCommand(), backupEnableCommand(), backupStatusCommand(), backupInfoCommand(),
-		backupNowCommand(), backupChangeSecretCommand(),
+		backupNowCommand(), backupChangeSecretCommand(), backupApproveCommand(), backupRejectCommand(),
 		backupDisableCommand(), backupVerifyCommand(), backupDrillCommand(), backupPruneCommand(), RestoreCommand()}
 }
 
@@ -333,6 +333,7 @@ func describeBackup(b *api.Backup) string {
 		}
 	}
 	describeStandbys(&w, b)
+	describeProposal(&w, b.Proposal)
 	if b.UncheckedNodes != nil {
 		fmt.Fprintf(&w, "Not checked, because they are down, sealed or of an older release: %s. Run 'gatehouse backup status' at each of them later.\n",
 			strings.Join(*b.UncheckedNodes, ", "))

@@ -216,7 +216,8 @@ Example:
 		{
 			Name: "case reopen", Args: "CASE", Online: true, Summary: "reopen a decided case",
 			Manual: `
-Returns the session to review and the case to its queue. Only compliance can reopen a
+Returns the session to review and the case to its queue. For a session that the rules
+have approved, give its id with cas_ in place of ses_. Only compliance can reopen a
 case that compliance decided.
 
 Example:
@@ -403,6 +404,9 @@ func describeCase(c *api.Case) string {
 		cli.WriteField(&w, "reference", *c.SubjectRef)
 	}
 	cli.WriteField(&w, "session", c.Session)
+	if c.SameFaceAs != nil {
+		cli.WriteField(&w, "same face as", *c.SameFaceAs+", a true match")
+	}
 	if c.OtherSessions != nil {
 		cli.WriteField(&w, "also decides", strings.Join(*c.OtherSessions, ", "))
 	}

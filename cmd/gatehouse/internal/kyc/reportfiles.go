@@ -47,6 +47,7 @@ Example:
   gatehouse report subject sub_06c2t0e6o1qk5f3b2a1s9d8f7g --purpose legal --out kyc.pdf`,
 			Flags: kycReportFlags("SUBJECT", (*client.Client).SubjectReport),
 		},
+		faceChangesCommand(),
 		{
 			Name: "report iso27001", Args: "--out FILE", Online: true, Summary: "write the evidence for an ISO 27001 audit",
 			Manual: `

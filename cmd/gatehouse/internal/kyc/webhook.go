@@ -14,7 +14,7 @@ import (
 func WebhookCommands() []cli.Command {
 	return []cli.Command{
 		{
-			Name: "webhook add", Args: "URL [--event EVENT…]", Online: true, Summary: "add a webhook for session events",
+			Name: "webhook add", Args: "URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "add a webhook for session events",
 			Manual: `
 Adds a webhook. The node sends a signed request (Standard Webhooks) to the URL whenever
 a session of this tenant changes. The command prints the webhook's secret once. The
@@ -25,6 +25,8 @@ fetches any other data with its own credential.
 
 Events: session.decided, session.returned (another picture is needed), session.failed,
 session.expired, session.erased, session.staff_asked. Without --event, all are sent.
+An approved document check verifies no person: if the receiver does not read the kind
+of each event, add --kind identity.
 
 The receiver must respond with a status from 200 to 299 within ten seconds. Otherwise
 the event is retried after 1 s, 5 s, 30 s, 5 min and 30 min, then every hour for a day.
@@ -75,10 +77,10 @@ Example:
 			},
 		},
 		{
-			Name: "webhook change", Args: "WEBHOOK URL [--event EVENT…]", Online: true, Summary: "change a webhook's URL and events",
+			Name: "webhook change", Args: "WEBHOOK URL [--event EVENT…] [--kind KIND…]", Online: true, Summary: "change a webhook's URL and events",
 			Manual: `
-Replaces the URL and the events. The secret stays the same. Events that are waiting go
-to the new URL. Without --event, all events are sent.
+Replaces the URL, the events and the kinds. The secret stays the same. Events that are
+waiting go to the new URL. Without --event and --kind, all events are sent.
 
 Example:
   gatehouse webhook change whk_06c2t0e6o1qk5f3b2a1s9d8f7g https://branch.bank.example/v2/hooks`,
@@ -210,12 +212,20 @@ func webhookAction[T any](do func(context.Context, *client.Client, string) (*T, 
 	}
 }
 
-type webhookEvents []api.WebhookEvent
+// webhookEvents holds the flags that select what a webhook receives. The node validates their values.
+type webhookEvents struct {
+	types []api.WebhookEvent
+	kinds []api.SessionKind
+}
 
 func defineEvents(fs *flag.FlagSet) *webhookEvents {
 	var all webhookEvents
 	fs.Func("event", "send this `EVENT`; may be repeated (default: all)", func(s string) error {
-		all = append(all, api.WebhookEvent(s)) // the node validates the name
+		all.types = append(all.types, api.WebhookEvent(s))
+		return nil
+	})
+	fs.Func("kind", "only for sessions of this `KIND`: identity, reauthentication or document; may be repeated (default: all)", func(s string) error {
+		all.kinds = append(all.kinds, api.SessionKind(s))
 		return nil
 	})
 	return &all
@@ -223,9 +233,11 @@ func defineEvents(fs *flag.FlagSet) *webhookEvents {
 
 func (e webhookEvents) request(url string) api.WebhookRequest {
 	r := api.WebhookRequest{Url: url}
-	if len(e) > 0 {
-		events := []api.WebhookEvent(e)
-		r.Events = &events
+	if len(e.types) > 0 {
+		r.Events = &e.types
+	}
+	if len(e.kinds) > 0 {
+		r.Kinds = &e.kinds
 	}
 	return r
 }
@@ -239,6 +251,9 @@ func describeWebhook(h *api.Webhook) string {
 		events = cli.JoinCommas(*h.Events)
 	}
 	cli.WriteField(&w, "events", events)
+	if h.Kinds != nil {
+		cli.WriteField(&w, "kinds", cli.JoinCommas(*h.Kinds))
+	}
 	if cli.ValueOr(h.Off, false) {
 		cli.WriteField(&w, "off", "the tenant's settings name other webhooks")
 	}

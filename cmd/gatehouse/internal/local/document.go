@@ -45,6 +45,7 @@ A document without an MRZ, such as a driving licence, is read from its print and
 barcode. Each field names its sources and says whether they agree. Such a document is
 never trusted. --layout tries a layout file of your own before the built-in layouts
 (docs/reference/layouts.md); put it into the tenant's settings to use it in verifications.
+If the layout file cannot be read, or is too large, the command exits with 1.
 
 A picture without a document gives an empty result.`,
 		Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {

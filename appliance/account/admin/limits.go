@@ -1,0 +1,81 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"strconv"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Limits are the optional properties of a new client.
+type Limits struct {
+	Branch     access.Branch
+	MinVersion int // of the API; 0: any
+}
+
+// apply checks the limits and gives them to a client.
+func (l Limits) apply(v *state.View, row *command.Client, e *command.Event) error {
+	b, err := l.Branch.Check(v, row.Roles)
+	if err != nil {
+		return err
+	}
+	if l.MinVersion < 0 || l.MinVersion > access.NewestVersion {
+		return problem.New(problem.BadValue, "the minimum API version must be 1 to %d", access.NewestVersion).WithField("minimum_api_version")
+	}
+	if l.MinVersion == 1 { // every request has at least this version
+		l.MinVersion = 0
+	}
+	if b.Own || row.OwnBranch {
+		b.AddTo(e)
+	}
+	if uint32(l.MinVersion) != row.MinApiVersion {
+		if err := access.RequireLimits(v, "a minimum API version"); err != nil {
+			return err
+		}
+		e.Facts["minimum_api_version"] = strconv.Itoa(max(1, l.MinVersion))
+	}
+	row.Branch, row.OwnBranch, row.MinApiVersion = b.Label, b.Own, uint32(l.MinVersion)
+	return nil
+}
+
+// LimitsChange is a change of a client's limits. What is nil stays as it is.
+type LimitsChange struct {
+	Branch     *string // the label of its future sessions; empty: none
+	OwnBranch  *bool
+	MinVersion *int
+}
+
+// ChangeLimits changes a client's branch or limits, with effect from its next request.
+func (s *Service) ChangeLimits(ctx context.Context, c access.Caller, client string, to LimitsChange) (*command.Client, error) {
+	row, err := s.Client(ctx, c, client)
+	if err != nil {
+		return nil, err
+	}
+	if !MayManage(c, row) && to.MinVersion != nil && uint32(max(1, *to.MinVersion)) != max(1, row.MinApiVersion) {
+		return nil, problem.New(problem.Forbidden, "only a platform_admin can limit a platform_admin").WithField("client")
+	}
+	l := Limits{access.Branch{Label: *cmp.Or(to.Branch, &row.Branch), Own: *cmp.Or(to.OwnBranch, &row.OwnBranch)},
+		*cmp.Or(to.MinVersion, new(int(row.MinApiVersion)))}
+	e := proposal.Event(c, audit.ClientBranch, "client", client)
+	e.Facts = map[string]string{}
+	if err := s.State.View(func(v *state.View) error { return l.apply(v, row, e) }); err != nil {
+		return nil, err
+	}
+	p := &command.SetBranch{Client: client, Branch: row.Branch}
+	if to.OwnBranch != nil {
+		p.OwnBranch = &row.OwnBranch
+	}
+	if to.MinVersion != nil {
+		p.MinApiVersion = &row.MinApiVersion
+	}
+	if _, err := s.Propose(ctx, c, command.Type_SET_BRANCH, p, nil, e); err != nil {
+		return nil, err
+	}
+	return row, s.State.View(func(v *state.View) (err error) { row, err = v.Client(c.Tenant, client); return err })
+}

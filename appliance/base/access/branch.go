@@ -1,0 +1,87 @@
+package access
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
+
+	"gatehouse/appliance/base/oneline"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// maxBranch is the length of a branch's label in characters. Its bytes always fit into a key of the state.
+const maxBranch = 64
+
+// Branch says where a client or user works.
+type Branch struct {
+	Label string // under which its sessions are counted; empty: none
+	Own   bool   // it reaches only the sessions with this label
+}
+
+// Check returns b with its label in normal form, so that spacing and the encoding of accents do not split a branch in
+// two. Only operators can be limited: every other role has pages and routes that cover the whole tenant.
+func (b Branch) Check(v *state.View, roles []string) (Branch, error) {
+	b.Label = norm.NFC.String(strings.Join(strings.Fields(b.Label), " "))
+	bad := func(field, format string, args ...any) (Branch, error) {
+		return b, problem.New(problem.BadValue, format, args...).WithField(field)
+	}
+	switch {
+	case b.Label == "" && b.Own:
+		return bad("branch", "a credential that is limited to its branch needs a branch")
+	case b.Label == "":
+		return b, nil
+	case !oneline.Valid(b.Label) || utf8.RuneCountInString(b.Label) > maxBranch:
+		return bad("branch", "a branch has up to %d characters, and no control characters", maxBranch)
+	case b.Label[0] == '(':
+		return bad("branch", "a branch cannot begin with a parenthesis, which marks the built-in ones")
+	case b.Own && slices.ContainsFunc(roles, func(r string) bool { return r != string(Operator) }):
+		return bad("own_branch", "a credential that is limited to its branch can have no role but operator")
+	case b.Own:
+		return b, RequireLimits(v, "a limit to a branch")
+	case !v.SupportsStatistics(): // the label would be dropped
+		return b, RequireLimits(v, "a branch")
+	}
+	return b, nil
+}
+
+// AddTo adds the branch's limit to the facts of an audit event. The label is left out, because it is free text.
+func (b Branch) AddTo(e *command.Event) {
+	if e.Facts == nil {
+		e.Facts = map[string]string{}
+	}
+	e.Facts["own_branch"] = fmt.Sprint(b.Own)
+}
+
+// RequireLimits refuses what nodes of release 0.4.0 would drop or ignore.
+func RequireLimits(v *state.View, what string) error {
+	if v.SupportsCredentialLimits() {
+		return nil
+	}
+	return problem.New(problem.ClusterState, "%s cannot be set before the cluster's upgrade is finalised", what).
+		WithAdvice("upgrade all nodes and run 'gatehouse cluster finalise'")
+}
+
+// SetBranch applies a credential's branch to its caller. A limited caller keeps only the role operator, whatever an
+// identity provider has granted since.
+func (c *Caller) SetBranch(b Branch) {
+	if b.Own {
+		c.OwnBranch = b.Label
+		c.Roles = slices.DeleteFunc(c.Roles, func(r Role) bool { return r != Operator })
+	}
+}
+
+// SetLimits applies the limits of an API client, which may be nil, to its caller.
+func (c *Caller) SetLimits(row *command.Client) {
+	c.MinVersion = int(row.GetMinApiVersion())
+	c.SetBranch(Branch{row.GetBranch(), row.GetOwnBranch()})
+}
+
+// Reaches reports whether the caller's branch lets it see a session.
+func (c Caller) Reaches(s *command.Session) bool {
+	return c.OwnBranch == "" || c.OwnBranch == s.GetBranch()
+}

@@ -1,0 +1,136 @@
+package faces
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/records"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// OnFile is the face of a decided identity verification.
+type OnFile struct {
+	face.Template
+	Pack   *modelset.Pack // whose template it is
+	Source string         // template, selfie or portrait
+}
+
+// StoredTemplate returns a session's template by the first of the packs that has one, or nil. A pack may be nil.
+func StoredTemplate(store *records.Store, row *command.Session, packs ...*modelset.Pack) (*OnFile, error) {
+	var stored *command.Template
+	err := store.State.View(func(v *state.View) (err error) { stored, err = v.Template(row.Tenant, row.Id); return err })
+	if err != nil {
+		return nil, ignoreGone(err)
+	}
+	u, err := store.SubjectKey(row.Tenant, row.Subject)
+	if err != nil {
+		return nil, ignoreGone(err)
+	}
+	for _, p := range packs {
+		if p != nil && state.SealedTemplate(stored, p.Model()) != nil {
+			t, err := facesearch.OpenTemplate(u, stored, p.Model(), p.Faces.Dimension())
+			return &OnFile{t, p, "template"}, err
+		}
+	}
+	return nil, nil
+}
+
+// Load returns a session's face by the pack: its stored template, or else one computed from its selfie or from the
+// portrait of its document. It returns nil if none of them is kept.
+func Load(ctx context.Context, store *records.Store, row *command.Session, by *modelset.Pack) (*OnFile, error) {
+	if f, err := StoredTemplate(store, row, by); f != nil || err != nil {
+		return f, err
+	}
+	for _, from := range []struct{ slot, source string }{{state.SlotSelfie, "selfie"}, {state.SlotFront, "portrait"}, {state.SlotBack, "portrait"}} {
+		e := state.EvidenceIn(row, from.slot)
+		if e == nil || e.Refused != "" {
+			continue
+		}
+		t, err := embedLargest(ctx, store, row, e, by)
+		if err = ignoreGone(err); err != nil {
+			return nil, err
+		}
+		if t.Vector != nil {
+			return &OnFile{t, by, from.source}, nil
+		}
+	}
+	return nil, nil
+}
+
+// embedLargest returns the template of the largest face in a stored picture. It is empty if there is no face.
+func embedLargest(ctx context.Context, store *records.Store, row *command.Session, e *command.Evidence, by *modelset.Pack) (none face.Template, err error) {
+	data, err := store.ReadEvidence(ctx, row, e)
+	if err != nil {
+		return none, err
+	}
+	defer clear(data)
+	p, err := by.Decode(ctx, data)
+	if err != nil {
+		return none, err
+	}
+	found, err := by.Faces.Detect(ctx, p)
+	for _, f := range found {
+		if aligned, err := f.Align(p); err == nil { // otherwise the face is degenerate
+			return by.Faces.EmbedAligned(ctx, aligned)
+		}
+	}
+	return none, err
+}
+
+// ignoreGone returns nil if err means that something was deleted, or can never be used as a picture.
+func ignoreGone(err error) error {
+	if errors.Is(err, state.ErrNotFound) || errors.Is(err, keys.ErrErased) || errors.Is(err, problem.New(problem.SubjectErased, "")) ||
+		picture.IsRefusal(err) {
+		return nil
+	}
+	return err
+}
+
+// identitySessions returns the identity verifications of a person for which keep returns true, the newest first.
+func identitySessions(store *records.Store, tenant, subject string, keep func(*state.View, *command.Session) (bool, error)) (all []*command.Session, err error) {
+	ids, err := store.SessionsOfPerson(tenant, subject)
+	if err != nil {
+		return nil, err
+	}
+	return all, store.State.View(func(v *state.View) error {
+		for _, id := range slices.Backward(ids) {
+			row, err := v.Session(tenant, id)
+			kept := err == nil && state.VerifiesPerson(row)
+			if kept {
+				kept, err = keep(v, row)
+			}
+			if ignoreGone(err) != nil {
+				return err
+			}
+			if kept {
+				all = append(all, row)
+			}
+		}
+		return nil
+	})
+}
+
+// ApprovedSessions returns the identity verifications in which a person was approved, the newest first. If there is none,
+// it returns those whose approval is under review again, because a stranger must not take their place meanwhile.
+func ApprovedSessions(store *records.Store, tenant, subject string) ([]*command.Session, error) {
+	all, err := identitySessions(store, tenant, subject, func(v *state.View, row *command.Session) (bool, error) {
+		if row.State == state.Approved {
+			return true, nil
+		}
+		return v.IsApprovalUnderReview(row)
+	})
+	if approved := slices.DeleteFunc(slices.Clone(all), isNotApproved); len(approved) > 0 {
+		return approved, err
+	}
+	return all, err
+}
+
+func isNotApproved(row *command.Session) bool { return row.State != state.Approved }

@@ -1,0 +1,51 @@
+package console_test
+
+import (
+	"net/url"
+	"testing"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/base/access"
+	"gatehouse/engine/enginetest"
+	"gatehouse/store/id"
+)
+
+// A stranger comes with a customer's data. The case shows both people, and an approval puts the customer into the report.
+func TestAnotherFaceInTheConsole(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	p, branch := employ(t, n, home, "Carla", access.Compliance), *home.Key(t, access.Operator)
+	branch.Released = true // so that a selfie that equals the portrait goes to review, not to a retake
+	verify := func(portrait, selfie string) string {
+		form := appliancetest.VerificationFormOf(t, "K-1", appliancetest.PassportOf(t, portrait, 7), enginetest.Asset(t, "samples/"+selfie+".jpg"))
+		return branch.Do(t, "POST", "/v1/verifications?wait=30s", form).Want(t, 200).Text(t, "id")
+	}
+	customer, stranger := verify("obama", "obama2"), verify("biden", "biden")
+	const report = "/console/reports/face-changes"
+	p.get(t, report).want(t, 200).has(t, "No customer’s face has changed")
+
+	at := "/console/cases/" + id.WithKind(id.Case, stranger)
+	p.post(t, at+"/claim", nil).want(t, 303)
+	p.get(t, at).want(t, 200).has(t, "does not match the face on file", customer+"/pictures/face", stranger+"/pictures/face")
+	p.post(t, at+"/decide", url.Values{"decision": {"approve"}, "approve": {"confirmed"}}).want(t, 303)
+	p.get(t, report).want(t, 200).has(t, "/console/sessions/"+customer, "/console/sessions/"+stranger, "By a reviewer")
+
+	p.get(t, "/console/sessions/"+customer).want(t, 200).has(t, "Return to review")
+	at = "/console/cases/" + id.WithKind(id.Case, customer)
+	p.post(t, at+"/reopen", nil).want(t, 303)
+	p.get(t, at).want(t, 200).has(t, "Approval doubted")
+}
+
+// A rejection as listed shows on the customer's pages although no alert was judged.
+func TestRejectedAsListed(t *testing.T) {
+	t.Parallel()
+	n := appliancetest.NodeOf(t)
+	home := n.Tenant(t)
+	p, of := employ(t, n, home, "Carla", access.Compliance), duplicate(t, home)
+	p.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
+	p.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"listed"}}).want(t, 303)
+	customer := "/console/customers/" + home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Want(t, 200).Text(t, "subject")
+	p.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Rejected as listed")
+	p.get(t, customer+"/erase").want(t, 200).has(t, "Erasing deletes this finding")
+}

@@ -1,0 +1,125 @@
+package state
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+)
+
+// Whoever has a backup and its recovery secret can read the data of all tenants. So if any tenant requires a second
+// person for its changes, a new target or secret needs one too. The approval comes first and the change after it,
+// because preparing a backup already writes keys to the target.
+
+var metaBackupProposal = []byte("backup_proposal")
+
+// sinceBackupProposals is the version from which a change of the backup can need four eyes.
+const sinceBackupProposals = 6
+
+// permitBackup stores, approves or drops the proposal. Its proposer may replace it, but nobody else.
+func (a *applier) permitBackup(p *command.PermitBackup) error {
+	if err := a.dropLapsedProposals(); err != nil {
+		return err
+	}
+	b, err := loadOptional[command.BackupProposal](a, meta, metaBackupProposal)
+	if err != nil {
+		return err
+	}
+	action := audit.ConfigPropose
+	switch n := p.Proposal; {
+	case n != nil && (!isValidName(n.Id) || !isValidName(n.Home) || len(n.Target) > maxFolder || len(n.Keys) > maxFolder):
+		return refuse(Malformed)
+	case n != nil && b != nil && b.By.GetId() != a.Actor.GetId():
+		return refuse(ProposalPending)
+	case n != nil:
+		b = &command.BackupProposal{Id: n.Id, Target: n.Target, Keys: n.Keys, Receiver: n.Receiver, Home: n.Home, By: a.Actor, AtNs: a.monotonicTime()}
+	case b == nil || b.Id != p.Id:
+		return refuse(NoChange)
+	case !p.Approve:
+		action = audit.ConfigReject
+	default:
+		if err := a.requireFourEyesIn(b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}); err != nil {
+			return err
+		}
+		b.ApprovedBy, action = a.Actor, audit.ConfigApprove
+	}
+	e := a.Events[0]
+	e.Action, e.ObjectType, e.ObjectId, a.answer.Id = string(action), "backup", b.Id, b.Id
+	addFact(e, "proposed_by", b.By.GetId())
+	if action == audit.ConfigReject {
+		a.del(meta, metaBackupProposal)
+		return nil
+	}
+	return a.store(meta, metaBackupProposal, b)
+}
+
+// useBackupApproval refuses a change of a backup that needs an approval and has none. both holds the backups after the
+// change. Nodes need none: they change the backup only in a restore or a promotion, with its secret.
+func (a *applier) useBackupApproval(old, next *command.Backup, both Backups) error {
+	if t := a.Actor.GetType(); t != "client" && t != "user" || !ExposesData(old, next) {
+		return nil
+	}
+	if needed, err := backupNeedsApproval(a); err != nil || !needed {
+		return err
+	}
+	change := &command.BackupProposal{By: a.Actor, Target: next.Target, Keys: next.Keys, Receiver: next.Receiver}
+	b, err := loadBackupProposal(a, a.monotonicTime())
+	if b.GetTarget() == "" && old.GetTarget() == next.Target && old.Keys == next.Keys {
+		change.Target, change.Keys = "", ""
+	}
+	if err != nil || !IsSameBackupChange(b, change) || b.ApprovedBy == nil {
+		return cmp.Or(err, refuse(SecondPerson))
+	}
+	addFact(a.Events[0], "approved_by", b.ApprovedBy.GetId())
+	awaitsSecret := func(o *command.Backup) bool { return o.GetEnabledNs() != 0 && !bytes.Equal(o.Receiver, next.Receiver) }
+	if b.Target != "" || !slices.ContainsFunc(both[:], awaitsSecret) { // one approval changes the secret of both backups
+		a.del(meta, metaBackupProposal)
+	}
+	return nil
+}
+
+// ExposesData reports whether replacing old, which may be nil, by next gives somebody new a way to the data. New
+// credentials for the same store do not.
+func ExposesData(old, next *command.Backup) bool {
+	return old.GetTarget() != next.Target || old.Keys != next.Keys || !bytes.Equal(old.Receiver, next.Receiver)
+}
+
+// IsSameBackupChange reports whether b, which may be nil, is the same person's proposal of the same change.
+func IsSameBackupChange(b, change *command.BackupProposal) bool {
+	return b != nil && b.By.GetId() == change.By.GetId() && b.Target == change.Target && b.Keys == change.Keys && bytes.Equal(b.Receiver, change.Receiver)
+}
+
+// BackupNeedsApproval reports whether a tenant with real customers requires a second person for its changes.
+func (v *View) BackupNeedsApproval() (bool, error) { return backupNeedsApproval(v) }
+
+func backupNeedsApproval(r scanner) (needed bool, err error) {
+	if metaUint64(r, metaVersion) < sinceBackupProposals {
+		return false, nil
+	}
+	r.scan(tenants, nil, nil, func(k, _ []byte) bool {
+		t, err1 := load[command.Tenant](r, tenants, k)
+		s, err2 := loadOptional[command.Standing](r, policyStatuses, key(string(k), Settings))
+		p, err3 := loadOptional[command.Policy](r, policies, policyKey(string(k), Settings, s.GetNumber()))
+		needed, err = p.GetSecond() && t.GetTest() == "" && t.GetDeletion() == nil, cmp.Or(err1, err2, err3)
+		return err == nil && !needed
+	})
+	return needed, err
+}
+
+// BackupProposal returns the proposed change of the backup that has not lapsed at time ns, or nil.
+func (v *View) BackupProposal(ns int64) (*command.BackupProposal, error) {
+	return loadBackupProposal(v, max(ns, v.Time()))
+}
+
+func loadBackupProposal(r reader, ns int64) (*command.BackupProposal, error) {
+	b, err := loadOptional[command.BackupProposal](r, meta, metaBackupProposal)
+	if b == nil {
+		return nil, err
+	}
+	if why, err := lapseOf(r, b.Home, &command.Proposal{By: b.By, AtNs: b.AtNs}, ns); err != nil || why != "" {
+		return nil, err
+	}
+	return b, nil
+}

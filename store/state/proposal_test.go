@@ -1,0 +1,92 @@
+package state_test
+
+import (
+	"testing"
+	"time"
+
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// proposalKind makes one kind of proposal in the name of an actor, and returns the command by which cli_second approves it.
+type proposalKind func(w *world, as func(*command.Command) *command.Command) (approve func() *command.Command)
+
+func proposalKinds() map[string]proposalKind {
+	return map[string]proposalKind{
+		"settings": func(w *world, as func(*command.Command) *command.Command) func() *command.Command {
+			for _, second := range []bool{true, false} {
+				p := &command.Policy{Tenant: "ten_a", Sealed: []byte("sealed"), Sum: hash("settings"), Second: second}
+				w.ok(as(w.changePolicy(state.Settings, &command.ChangePolicy{Policy: p})))
+			}
+			p := &command.SettlePolicy{Kind: state.Settings, Change: w.activeVersion(state.Settings).Waiting.Change, Approve: true}
+			return func() *command.Command { return w.command(command.Type_SETTLE_POLICY, "ten_a", p) }
+		},
+		"retention": func(w *world, as func(*command.Command) *command.Command) func() *command.Command {
+			periods := &command.Periods{Pictures: 1, Templates: 1, Results: 60}
+			w.ok(as(w.command(command.Type_SET_RETENTION, "ten_a", &command.SetRetention{Periods: periods})))
+			return func() *command.Command {
+				return w.command(command.Type_SET_RETENTION, "ten_a", &command.SetRetention{Periods: periods, Approve: true})
+			}
+		},
+		"backup": func(w *world, as func(*command.Command) *command.Command) func() *command.Command {
+			w.ok(as(w.command(command.Type_PERMIT_BACKUP, "", &command.PermitBackup{Proposal: &command.BackupProposal{Id: "req_1", Home: "ten_a"}})))
+			return func() *command.Command {
+				return w.command(command.Type_PERMIT_BACKUP, "", &command.PermitBackup{Id: "req_1", Approve: true})
+			}
+		},
+	}
+}
+
+func TestProposalsLapse(t *testing.T) {
+	setUser := func(w *world, do func(*command.User)) {
+		w.ok(w.save("usr_1", func(p *command.SaveUser) { do(p.User) }))
+	}
+	for what, c := range map[string]struct {
+		proposer  string
+		meanwhile func(*world)
+		lapses    bool
+	}{
+		"in time":    {"cli_first", func(w *world) { w.ok(w.tick(w.now + int64(state.ProposalTTL-time.Minute))) }, false},
+		"a new role": {"usr_1", func(w *world) { setUser(w, func(u *command.User) { u.Roles = append(u.Roles, "auditor") }) }, false},
+		"expired":    {"cli_first", func(w *world) { w.now += int64(state.ProposalTTL) }, true},
+		"swept":      {"cli_first", func(w *world) { w.ok(w.tick(w.now + int64(state.ProposalTTL))) }, true},
+		"revoked": {"cli_first", func(w *world) {
+			w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: "cli_first"}))
+		}, true},
+		"another role": {"usr_1", func(w *world) { setUser(w, func(u *command.User) { u.Roles = []string{"auditor"} }) }, true},
+		"disabled, and enabled again": {"usr_1", func(w *world) {
+			setUser(w, func(u *command.User) { u.DisabledNs = w.now })
+			setUser(w, func(u *command.User) { u.DisabledNs = 0 })
+		}, true},
+	} {
+		for kind, propose := range proposalKinds() {
+			w := foundedAt(t, command.Version)
+			for _, id := range []string{"cli_first", "cli_second"} {
+				w.ok(w.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", id)}))
+			}
+			setUser(w, func(*command.User) {})
+			approve := propose(w, func(cmd *command.Command) *command.Command { return by(c.proposer, cmd) })
+			c.meanwhile(w)
+			if refusal := w.do(by("cli_second", approve())).Refusal; (refusal != "") != c.lapses {
+				t.Errorf("%s, %s: the approval is refused with %q", kind, what, refusal)
+			}
+		}
+	}
+}
+
+func TestVoteLapsesWithItsVoter(t *testing.T) {
+	w := foundedAt(t, command.Version)
+	w.ok(w.command(command.Type_CREATE_CLIENT, "ten_a", &command.CreateClient{Client: client("ten_a", "anna")}))
+	w.inReview("ses_1", &command.Triage{Second: true})
+	for _, who := range []string{"anna", "ben", "carla"} {
+		if s := w.session("ses_1"); s.State != state.InReview {
+			t.Fatalf("before the vote of %s, the session is %s", who, s.State)
+		}
+		w.ok(w.claim("ses_1", who))
+		w.ok(w.vote("ses_1", who, state.Approved))
+		w.ok(w.command(command.Type_REVOKE_CLIENT, "ten_a", &command.RevokeClient{Client: "anna"}))
+	}
+	if s := w.session("ses_1"); s.State != state.Approved {
+		t.Errorf("the session is %s", s.State)
+	}
+}
