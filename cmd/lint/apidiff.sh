@@ -4,8 +4,6 @@ set -eu
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 GOBIN=$work go install "$APIDIFF"
-# 0.4.0 changed these two fields, and they stay as it has them: see docs/operations/upgrade.md.
-known='^- VerificationForm\.\(DocumentFront\|Selfie\): changed from \[\]byte to \*\[\]byte$'
 broken=0
 for commit in $(sed -n 's/.*= "\([0-9a-f]*\)" \/\/ .*[0-9]\.[0-9]*\.[0-9]*$/\1/p' store/earlier/earlier.go); do
 	git cat-file -e "$commit" 2>/dev/null || { echo "apidiff: SKIPPED $commit, which is not in this copy's history"; continue; }
@@ -14,7 +12,7 @@ for commit in $(sed -n 's/.*= "\([0-9a-f]*\)" \/\/ .*[0-9]\.[0-9]*\.[0-9]*$/\1/p
 	for package in api client; do
 		(cd "$work/$commit" && "$work/apidiff" -w "$work/released" "./appliance/$package")
 		changes=$("$work/apidiff" -incompatible "$work/released" "./appliance/$package")
-		if printf '%s' "$changes" | grep -v "$known"; then
+		if printf '%s' "$changes" | grep -vxFf cmd/lint/apidiff.txt; then
 			echo "apidiff: these changes of appliance/$package break programs written against $commit"
 			broken=1
 		fi
