@@ -254,7 +254,7 @@ func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
 	}
 	a.answer.Id = CaseID(session)
 	return &command.Case{Tenant: s.Tenant, Session: s.Id, Subject: s.Subject, State: CaseDecided, Desk: QueueCompliance, Reasons: []string{ReasonDoubted},
-		Triage: &command.Triage{Priority: 2, WithinNs: int64(defaultReviewTime), Desk: QueueCompliance}}, nil
+		Triage: &command.Triage{Priority: 2, WithinNs: int64(30 * time.Minute), Desk: QueueCompliance}}, nil
 }
 
 // reopenCase revokes the decision on a case and queues it again.

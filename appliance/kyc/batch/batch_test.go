@@ -408,6 +408,9 @@ func TestOtherNameColumns(t *testing.T) {
 		"name,director first name,director last name\nAnna Berg,Viktor Drazenovic,Kolobanov":                               "alert",
 		"name,UBO surname,UBO given name,spouse surname,spouse given name\nAnna Berg,Lind,Eva,Kolobanov,Viktor Drazenovic": "alert",
 		"name,contact first name,contact last name\nAnna Berg,Viktor Drazenovic,Kolobanov":                                 "not screened",
+		"name,ubo_fname,city,ubo_lname\nAnna Berg,Viktor Drazenovic,Linz,Kolobanov":                                        "alert",
+		"name,maiden name\n\"Berg, Viktor Drazenovic\",Kolobanov":                                                          "not screened",
+		"first name,last name,née\nViktor Drazenovic,Berg,Kolobanov":                                                       "not screened",
 		"name,mailing name\nAnna Berg,Viktor Drazenovic Kolobanov":                                                         "not screened",
 		"name,maiden name\nViktor Drazenovic Berg,Kolobanov":                                                               "not screened",
 		"name,maiden name,director first name,director last name\nAnna Berg,Lind,Otto,Berg":                                "clear",
@@ -428,8 +431,8 @@ func TestWalletIsAnIdentifier(t *testing.T) {
 	b.must(err)
 	_, err = b.lists.Activate(t.Context(), b.officer, "watch", l.Waiting.Id, nil)
 	b.must(err)
-	b.want(b.screen("name,wallet address\nAnna Berg,"+wallet+"\nAnna Berg,"+wallet[:30]+"zzzz\nAnna Berg,XBT "+wallet+"\n", false),
-		"result", "alert", "clear", "alert")
+	b.want(b.screen("name,wallet address\nAnna Berg,"+wallet+"\nAnna Berg,"+wallet[:30]+"zzzz\nAnna Berg,XBT "+wallet+"\nAnna Berg,ethereum:"+wallet+"@1\n", false),
+		"result", "alert", "clear", "alert", "alert")
 }
 
 func TestNearHitIsShown(t *testing.T) {

@@ -53,8 +53,8 @@ func (s *measurement) forwards(ctx context.Context) (err error) {
 	defer listener.Close()
 	go discardAll(listener)
 	t := figure.Table{Title: fmt.Sprintf("Forwarding of %d pending events", source.size), Head: []string{"to", "events a second"},
-		Note: "From the first confirmed batch to the last. A file confirms when it is synced, the syslog receiver (TLS, on this machine) when " +
-			"it\nanswers the close of the connection."}
+		Note: "From the first batch to the last. A batch counts when the file is synced, or when it is written to the connection of the\n" +
+			"syslog receiver (TLS, on this machine)."}
 	for _, to := range []struct{ figure, name, address string }{
 		{"audit_forward_file", "a file", "file://" + filepath.Join(s.dir, "forwarded.json")},
 		{"audit_forward_syslog", "syslog", "syslog+tls://" + listener.Addr().String() + "?ca=" + ca},

@@ -68,8 +68,8 @@ type customerReader struct {
 	all    []Customer
 	// columns holds the file's own columns, without those that are added for the reader.
 	columns []Column
-	unknown []int        // the ignored columns that may hold names
-	parts   []partOfName // of each column
+	unknown []int // the ignored columns that may hold names
+	split   splitColumns
 }
 
 // ReadCustomers parses a file of customers, saved in any way that a bank's own list may be. Only a column with
@@ -300,9 +300,9 @@ func (r *customerReader) setHeader(cells []string) error {
 		if r.fields[i] == "" && (!detailHeader.MatchString(wordKey(cell)) || nameHeader.MatchString(wordKey(cell))) {
 			r.unknown = append(r.unknown, i)
 		}
-		r.parts = append(r.parts, partInColumn(cell, r.fields[i]))
 		r.columns = append(r.columns, Column{strings.Clone(strings.ToLower(clean(cell))), r.fields[i]})
 	}
+	r.split = findSplitColumns(cells, r.fields)
 	if !slices.Contains(r.fields, "name") { // for a company's name
 		r.fields, headers = append(r.fields, "name"), append(headers, "name")
 	}

@@ -1,7 +1,6 @@
 package list
 
 import (
-	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,8 +19,8 @@ var (
 	nameHeader = regexp.MustCompile(`name|^nom|nombre|manager`)
 	// givenHeader and familyHeader match the columns of a name that is split in two, and formerHeader that of the customer's
 	// earlier surname.
-	givenHeader  = regexp.MustCompile(`first|given|fore|middle|vorname|prenom`)
-	familyHeader = regexp.MustCompile(`last|surname|family|nachname|familienname|apellido`)
+	givenHeader  = regexp.MustCompile(`(first|given|fore|middle)(names?)?|[fm]name$|vorname|prenom`)
+	familyHeader = regexp.MustCompile(`(last|family)(names?)?|surname|lname$|nachname|familienname|apellido`)
 	formerHeader = regexp.MustCompile(`^(maiden|birth|former|previous)(sur|last)?name|^nee$|^geburtsname|^nomdejeunefille|^nomdenaissance`)
 )
 
@@ -39,60 +38,65 @@ func (r *customerReader) addOtherNames(c *Customer) {
 		}
 	}
 	for _, i := range r.unknown {
-		if text := r.wholeName(i); couldBeName(text) && len(c.Unread) < maxCustomerValues {
-			c.Unread = append(c.Unread, Cell{r.columns[i].Header, strings.Clone(text)})
+		for _, text := range append(r.formerNames(i), r.wholeName(i)) {
+			if couldBeName(text) && len(c.Unread) < maxCustomerValues {
+				c.Unread = append(c.Unread, Cell{r.columns[i].Header, strings.Clone(text)})
+			}
 		}
 	}
 }
 
-// partOfName is the part of a name that a column holds.
-type partOfName int
-
-const (
-	noPart partOfName = iota
-	givenName
-	familyName
-	formerName
-)
-
-// partInColumn returns the part of another name than the customer's present one that a column holds.
-func partInColumn(header, field string) partOfName {
-	switch key := wordKey(header); {
-	case field != "" && field != "party", !nameHeader.MatchString(key) && field == "":
-		return noPart
-	case formerHeader.MatchString(key):
-		return formerName
-	case givenHeader.MatchString(key):
-		return givenName
-	case familyHeader.MatchString(key):
-		return familyName
-	}
-	return noPart
+// splitColumns says how the columns of other names than the customer's present one belong together.
+type splitColumns struct {
+	given  map[int][]int // by the column of a surname: those of the same party's given names
+	former []int         // the columns of the customer's earlier surnames
 }
 
-// wholeName returns the cell of a column. A surname comes with the given names in the columns beside it, and a former
-// surname with the customer's.
+// findSplitColumns pairs the columns whose headers differ only in the part of the name, such as "UBO first name" and
+// "UBO last name". fields holds what each column is read as.
+func findSplitColumns(headers, fields []string) splitColumns {
+	s := splitColumns{given: map[int][]int{}}
+	party := func(i int, part *regexp.Regexp) (string, bool) {
+		key := wordKey(headers[i])
+		return part.ReplaceAllString(key, ""), part.MatchString(key) && (fields[i] == "" || fields[i] == "party")
+	}
+	givenOf := map[string][]int{}
+	for i := range headers {
+		if whose, ok := party(i, givenHeader); ok {
+			givenOf[whose] = append(givenOf[whose], i)
+		}
+	}
+	for i := range headers {
+		if _, ok := party(i, formerHeader); ok {
+			s.former = append(s.former, i)
+		} else if whose, ok := party(i, familyHeader); ok {
+			s.given[i] = givenOf[whose]
+		}
+	}
+	return s
+}
+
+// wholeName returns the cell of a column. A surname comes with the given names from their own columns.
 func (r *customerReader) wholeName(i int) string {
-	text := clean(r.cells[i])
-	switch {
-	case text == "":
-	case r.parts[i] == familyName:
-		from, to := i, i
-		if first := slices.Index(r.parts, givenName); first >= 0 && first < slices.Index(r.parts, familyName) { // the file's order
-			for from > 0 && r.parts[from-1] == givenName {
-				from--
-			}
-		} else {
-			for from, to = i+1, i+1; to < len(r.parts) && r.parts[to] == givenName; {
-				to++
-			}
-		}
-		return clean(strings.Join(r.cells[from:to], " ") + " " + text)
-	case r.parts[i] == formerName && !strings.Contains(text, " "):
-		words := strings.Fields(r.cell("name"))
-		return clean(cmp.Or(r.cell("given_name"), strings.Join(words[:max(len(words), 1)-1], " ")) + " " + text)
+	var words []string
+	for _, given := range r.split.given[i] {
+		words = append(words, r.cells[given])
 	}
-	return text
+	return clean(strings.Join(append(words, r.cells[i]), " "))
+}
+
+// formerNames returns the names that the customer may have had, if a column holds an earlier surname. The present
+// surname may stand first or last.
+func (r *customerReader) formerNames(i int) []string {
+	surname := clean(r.cells[i])
+	if surname == "" || !slices.Contains(r.split.former, i) {
+		return nil
+	}
+	words := strings.Fields(strings.ReplaceAll(r.cell("name"), ",", " "))
+	if given := r.cell("given_name"); given != "" || len(words) < 2 {
+		return []string{clean(given + " " + surname)}
+	}
+	return []string{strings.Join(words[:len(words)-1], " ") + " " + surname, strings.Join(words[1:], " ") + " " + surname}
 }
 
 // isFlag reports whether a cell says only whether there is a party.

@@ -58,8 +58,14 @@ var numberLabel = regexp.MustCompile(`(?i)^\s*(?:(?:imo|mmsi)[\s.:#-]*|[ve]\s?-\
 	`(?:passport|pasaporte|c[eé]dula|number|no|nr|id|c\.?c|c\.?i|dni|nit|nif|rif|ruc|rut|cpf|cnpj|curp|rfc|cnic|inn|ogrn|ssn|tin|msn|` +
 	`digital currency address|wallet|xbt|btc|bitcoin|eth|ethereum|ltc|litecoin|xmr|monero|usdt|trx|tron)[\s.:#-]+)+`)
 
-// trimLabel removes the label before a number: IMO 9187629, V-5.892.464.
-func trimLabel(number string) string { return number[len(numberLabel.FindString(number)):] }
+// trimLabel removes the label before a number: IMO 9187629, V-5.892.464. Of a wallet's payment URI, it leaves the address.
+func trimLabel(number string) string {
+	label := numberLabel.FindString(number)
+	if end := strings.IndexAny(number, "?@"); end > len(label) && strings.HasSuffix(label, ":") {
+		number = number[:end]
+	}
+	return number[len(label):]
+}
 
 // extractNumber strips the words that publishers put around a number: "Afghan passport number SE 012820",
 // "381110042 (Expired 25 Jan. 2016)", "R00012098, South Sudan".
