@@ -52,7 +52,8 @@ func (p *standbyPictures) update(names []string) {
 	})
 }
 
-func (p *standbyPictures) rescan() { p.locked(func() { p.scan = true }) }
+// rescan is for a new copy of the state, which may reference pictures that the last count has not seen.
+func (p *standbyPictures) rescan() { p.locked(func() { p.scan, p.counted = true, false }) }
 
 func (p *standbyPictures) status() (missing int, counted bool, err error) {
 	p.locked(func() { missing, counted, err = p.backlog+len(p.changed)+len(p.absent), p.counted, p.err })
@@ -119,7 +120,7 @@ func (s *Standby) scanPictures(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p.locked(func() { p.backlog, p.counted = lacking, true })
+	p.locked(func() { p.backlog, p.counted = lacking, !p.scan })
 	err = s.forEachLackingBatch(ctx, func(names []string) error {
 		if err := s.syncPictures(ctx, names); err != nil {
 			return err
