@@ -126,6 +126,8 @@ func audited() (all []access.Route) {
 			continue
 		case "setup", "transferLeadership", "removeMember": // setup is for a node without a tenant
 			continue
+		case "approveBackupChange", "rejectBackupChange", "resendAudit", "setClientLimits", "setUserBranch": // need a proposal, a sink or an operator
+			continue
 		case "removeStandby": // needs a standby: TestStandbyErases
 			continue
 		case "suspendTenant", "resumeTenant", "requestTenantAction", "approveTenantAction": // need another tenant: TestTenantRoutesNeedTheirLeaf

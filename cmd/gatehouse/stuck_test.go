@@ -57,6 +57,9 @@ func TestStuckDirectory(t *testing.T) {
 	t.Parallel()
 	s, in := unpackRelease(t, stuckDirectory)
 	s.start(t)
+	if does[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {
+		t.Error("the proposal is gone before the upgrade is finalised")
+	}
 	s.unstick(t)
 	for _, one := range does[api.Sessions](t, s, "staff", "session", "list").Sessions {
 		s.as(t, "staff", "session", "result", one.Id, "--purpose", "audit").code0(t)
@@ -70,8 +73,8 @@ func TestStuckDirectory(t *testing.T) {
 		}
 	}
 	holds, users := does[api.Holds](t, s, "staff", "hold", "list").Holds, does[api.Users](t, s, "admin", "user", "list").Users
-	if len(holds) != 1 || len(users) != 1 || does[api.Retention](t, s, "admin", "retention", "show").Proposal == nil {
-		t.Errorf("holds %+v, users %+v, or the proposal is gone", holds, users)
+	if len(holds) != 1 || len(users) != 1 {
+		t.Errorf("holds %+v, users %+v", holds, users)
 	}
 	if !does[struct{ Consistent bool }](t, s, "auditor", "audit", "consistency", in("checkpoint")).Consistent {
 		t.Error("the log does not extend that of the release")

@@ -103,7 +103,8 @@ func (a *applier) saveUser(p *command.SaveUser) error {
 
 // losesAuthority reports whether a change disables a user or takes a role away. old is nil for a new user.
 func losesAuthority(old, u *command.User) bool {
-	return old != nil && (old.DisabledNs == 0 && u.DisabledNs != 0 || slices.ContainsFunc(old.Roles, func(r string) bool { return !slices.Contains(u.Roles, r) }))
+	return old != nil && (old.DisabledNs == 0 && u.DisabledNs != 0 ||
+		slices.ContainsFunc(old.Roles, func(r string) bool { return !slices.Contains(u.Roles, r) }))
 }
 
 // updateNameIndex moves a user from one blind index to another. Either may be empty.

@@ -431,7 +431,8 @@ func TestWalletIsAnIdentifier(t *testing.T) {
 	b.must(err)
 	_, err = b.lists.Activate(t.Context(), b.officer, "watch", l.Waiting.Id, nil)
 	b.must(err)
-	b.want(b.screen("name,wallet address\nAnna Berg,"+wallet+"\nAnna Berg,"+wallet[:30]+"zzzz\nAnna Berg,XBT "+wallet+"\nAnna Berg,ethereum:"+wallet+"@1\n", false),
+	b.want(b.screen("name,wallet address\nAnna Berg,"+wallet+"\nAnna Berg,"+wallet[:30]+"zzzz\n"+
+		"Anna Berg,XBT "+wallet+"\nAnna Berg,ethereum:"+wallet+"@1\n", false),
 		"result", "alert", "clear", "alert", "alert")
 }
 

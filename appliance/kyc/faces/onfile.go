@@ -95,7 +95,8 @@ func ignoreGone(err error) error {
 }
 
 // identitySessions returns the identity verifications of a person for which keep returns true, the newest first.
-func identitySessions(store *records.Store, tenant, subject string, keep func(*state.View, *command.Session) (bool, error)) (all []*command.Session, err error) {
+func identitySessions(store *records.Store, tenant, subject string,
+	keep func(*state.View, *command.Session) (bool, error)) (all []*command.Session, err error) {
 	ids, err := store.SessionsOfPerson(tenant, subject)
 	if err != nil {
 		return nil, err

@@ -102,7 +102,8 @@ func (m *Measurements) addKnownFace(l *signalList) {
 func (m *Measurements) earlierSession(signals []engine.Signal) (session string) {
 	for _, s := range signals {
 		switch {
-		case s.Name == ruleset.SameFace && s.Status != engine.Passed && s.Note != ruleset.NotCompared, s.Name == ruleset.FaceOnFile && s.Status == engine.Failed:
+		case s.Name == ruleset.SameFace && s.Status != engine.Passed && s.Note != ruleset.NotCompared,
+			s.Name == ruleset.FaceOnFile && s.Status == engine.Failed:
 			return m.knownFace.Session
 		case s.Name == ruleset.SameIdentity && s.Status == engine.Failed:
 			session = m.known.Session

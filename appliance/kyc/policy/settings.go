@@ -317,7 +317,8 @@ func (s *Settings) checkWebhooks(d *strictyaml.Document, address func(string) er
 		if w.Events != nil && len(w.Events) == 0 {
 			d.AddMistake(at+"events", "events must name at least one event type; leave it out to receive all events")
 		}
-		if all := state.WebhookKinds(); w.Kinds != nil && (len(w.Kinds) == 0 || slices.ContainsFunc(w.Kinds, func(k string) bool { return !slices.Contains(all, k) })) {
+		if all := state.WebhookKinds(); w.Kinds != nil && (len(w.Kinds) == 0 ||
+			slices.ContainsFunc(w.Kinds, func(k string) bool { return !slices.Contains(all, k) })) {
 			d.AddMistake(at+"kinds", "kinds must be some of %s; leave it out for all", strings.Join(all, ", "))
 		}
 		if known[w.URL] {

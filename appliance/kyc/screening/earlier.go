@@ -36,7 +36,8 @@ func (m EarlierMatch) String() string {
 	case EntryRemoved:
 		since = "The entry was removed or has expired since."
 	case ExactHit:
-		return fmt.Sprintf("Entry %s on list %s has this customer's very name, and was judged a false positive on %s.", m.Entry, m.List, m.At.Format(time.DateOnly))
+		return fmt.Sprintf("Entry %s on list %s has this customer's very name, and was judged a false positive on %s.",
+			m.Entry, m.List, m.At.Format(time.DateOnly))
 	case OtherCustomer:
 		who, since = "Another customer", "Check whether this is the same person."
 	}

@@ -56,10 +56,7 @@ func (a *Archiver) Proposal() (p *command.BackupProposal, err error) {
 
 // SettleProposal approves the proposed change, subject to the four-eyes check, or drops it.
 func (a *Archiver) SettleProposal(ctx context.Context, c access.Caller, id string, approve bool) error {
-	pending, err := a.Proposal()
-	if err == nil && (pending == nil || pending.Id != id) {
-		err = problem.New(problem.NotFound, "no such change of the backup is proposed; it may have lapsed").WithAdvice("see 'gatehouse backup status'")
-	}
+	pending, err := a.Proposal() // this node may lag, so the state machine decides whether it exists
 	if err != nil {
 		return err
 	}
@@ -68,8 +65,10 @@ func (a *Archiver) SettleProposal(ctx context.Context, c access.Caller, id strin
 
 func (a *Archiver) permit(ctx context.Context, c access.Caller, p *command.PermitBackup, about *command.BackupProposal) error {
 	e := proposal.Event(c, audit.ConfigPropose, "backup", "")
-	if e.Facts = map[string]string{"change": "target"}; about.Target == "" {
-		e.Facts["change"] = "secret"
+	if about.GetTarget() != "" {
+		e.Facts = map[string]string{"change": "target"}
+	} else if about != nil {
+		e.Facts = map[string]string{"change": "secret"}
 	}
 	c.Tenant = ""
 	answer, err := a.Propose(ctx, c, command.Type_PERMIT_BACKUP, p, nil, e)

@@ -177,7 +177,8 @@ func TestRefusedAddresses(t *testing.T) {
 			t.Errorf("%.60q: %v", url, err)
 		}
 	}
-	if _, err := n.Add(t.Context(), admin(), "https://branch.test/", []string{"session.unknown"}, nil, nil); !errors.Is(err, problem.New(problem.BadValue, "")) {
+	if _, err := n.Add(t.Context(), admin(), "https://branch.test/", []string{"session.unknown"}, nil, nil); !errors.Is(err,
+		problem.New(problem.BadValue, "")) {
 		t.Errorf("%v", err)
 	}
 	for _, id := range []string{"", "x", "whk_00000000000000000000000000", "ses_065svpb8fdrkv0000000000000"} {

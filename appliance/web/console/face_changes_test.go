@@ -45,7 +45,8 @@ func TestRejectedAsListed(t *testing.T) {
 	p, of := employ(t, n, home, "Carla", access.Compliance), duplicate(t, home)
 	p.post(t, "/console/cases/"+of+"/claim", nil).want(t, 303)
 	p.post(t, "/console/cases/"+of+"/decide", url.Values{"decision": {"reject"}, "reject": {"listed"}}).want(t, 303)
-	customer := "/console/customers/" + home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Want(t, 200).Text(t, "subject")
+	session := home.Key(t, access.Operator).Do(t, "GET", "/v1/sessions/"+id.WithKind(id.Session, of), nil).Want(t, 200)
+	customer := "/console/customers/" + session.Text(t, "subject")
 	p.get(t, customer+"?purpose=compliance").want(t, 200).has(t, "Rejected as listed")
 	p.get(t, customer+"/erase").want(t, 200).has(t, "Erasing deletes this finding")
 }

@@ -80,7 +80,8 @@ func webhookForm(address string, types, kinds []string) ui.WebhookForm {
 	texts := map[string]string{state.EventDecided: "A verification is decided", state.EventReturned: "Another picture is needed",
 		state.EventFailed: "A verification has failed", state.EventExpired: "A verification has expired", state.EventErased: "A verification is erased",
 		state.EventStaffAsked: "A customer asks for staff"}
-	names := map[string]string{state.KindIdentity: "Identity verifications", state.KindReauthentication: "Re-authentications", state.KindDocument: "Document checks"}
+	names := map[string]string{state.KindIdentity: "Identity verifications", state.KindReauthentication: "Re-authentications",
+		state.KindDocument: "Document checks"}
 	for _, k := range state.WebhookKinds() {
 		f.Kinds = append(f.Kinds, ui.Option{Value: k, Text: names[k], Chosen: slices.Contains(kinds, k)})
 	}

@@ -1,11 +1,13 @@
 package gate
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
@@ -31,7 +33,9 @@ func (g *gate) checkMinimumVersion(route access.Route, c access.Caller, version 
 		return nil
 	}
 	least, err := g.Policies.MinimumAPIVersion(c.Tenant)
-	if err != nil && c.HasRole(access.Operator) { // administrators must be able to replace settings that cannot be read
+	// Administrators must be able to replace settings that cannot be read. A locked tenant's results cannot be read either.
+	locked := errors.Is(err, keys.ErrLocked) || errors.Is(err, problem.New(problem.TenantLocked, ""))
+	if err != nil && !locked && c.HasRole(access.Operator) && !c.HasRole(access.TenantAdmin) {
 		return err
 	}
 	by := "the setting api.minimum_version"

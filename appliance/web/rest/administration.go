@@ -174,7 +174,8 @@ func (s *Server) CreateClient(w http.ResponseWriter, r *http.Request, params api
 		if err != nil {
 			return err
 		}
-		limits := admin.Limits{Branch: access.Branch{Label: valueOrZero(in.Branch), Own: valueOrZero(in.OwnBranch)}, MinVersion: valueOrZero(in.MinimumApiVersion)}
+		limits := admin.Limits{Branch: access.Branch{Label: valueOrZero(in.Branch), Own: valueOrZero(in.OwnBranch)},
+			MinVersion: valueOrZero(in.MinimumApiVersion)}
 		made, err := s.Admin.CreateLimitedClient(r.Context(), c, in.Name, limits, roles, certificate, idem)
 		if err != nil {
 			return err

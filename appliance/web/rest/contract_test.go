@@ -209,7 +209,8 @@ func TestExamples(t *testing.T) {
 	send(staff, "setHold", map[string]string{"held": somebody}).Want(t, 200)
 	user := send(admin, "inviteUser", nil).Want(t, 201).Text(t, "id")
 	send(admin, "changeUser", map[string]string{"user": user}).Want(t, 200)
-	send(admin, "setUserBranch", map[string]string{"user": admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["operator"]}`)).Text(t, "id")}).Want(t, 200)
+	clerk := admin.Do(t, "POST", "/v1/users", appliancetest.JSON(`{"roles":["operator"]}`)).Want(t, 201).Text(t, "id")
+	send(admin, "setUserBranch", map[string]string{"user": clerk}).Want(t, 200)
 	limited := admin.Do(t, "POST", "/v1/clients", appliancetest.JSON(`{"name":"limited","roles":["operator"]}`)).Want(t, 201).Text(t, "client.id")
 	send(admin, "setClientLimits", map[string]string{"client": limited}).Want(t, 200)
 	send(admin, "resendAudit", nil).Refused(t, "bad-value") // the node has no sink

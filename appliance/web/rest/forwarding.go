@@ -38,7 +38,8 @@ func (s *Server) ResendAudit(w http.ResponseWriter, r *http.Request) {
 		}
 		switch {
 		case errors.Is(err, forwarding.ErrRange):
-			return problem.New(problem.BadValue, "%v", err).WithAdvice("'gatehouse status' lists the sinks, and 'gatehouse tenant list' the logs besides system")
+			return problem.New(problem.BadValue, "%v", err).
+				WithAdvice("'gatehouse status' lists the sinks, and 'gatehouse tenant list' the logs besides system")
 		case errors.Is(err, forwarding.ErrUndelivered):
 			return problem.New(problem.ClusterState, "%v", err).WithAdvice("repair the receiver, and send the range again")
 		case err != nil:

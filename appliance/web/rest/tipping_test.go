@@ -14,7 +14,8 @@ import (
 )
 
 // incidental matches what differs between any two sessions: ids, times, durations, the nonce and the size of the audit log.
-var incidental = regexp.MustCompile(`[a-z]{3}_[0-9a-z]{26}|\d{4}-\d\d-\d\dT[0-9:.]+Z|"(timings_ms|audit)":\{[^}]*\}|"ms":[0-9.e-]+,?|"chip_nonce":"[^"]*"|id: W/"\w+"`)
+var incidental = regexp.MustCompile(`[a-z]{3}_[0-9a-z]{26}|\d{4}-\d\d-\d\dT[0-9:.]+Z|` +
+	`"(timings_ms|audit)":\{[^}]*\}|"ms":[0-9.e-]+,?|"chip_nonce":"[^"]*"|id: W/"\w+"`)
 
 // finding matches the signals, reasons and texts of screening.
 var finding = regexp.MustCompile(`screening\.(no_hit|hit|sanctions|history)|list_changed|names somebody`)

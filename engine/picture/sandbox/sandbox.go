@@ -21,6 +21,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"syscall"
 
@@ -116,12 +117,28 @@ func runDecoder(ctx context.Context, open Libraries, codec Codec, job Job, tiles
 
 // newDecoder returns the command of a decoder, and the buffer for its last words.
 func newDecoder(ctx context.Context, codec Codec) (*exec.Cmd, *bytes.Buffer) {
-	// This path works even if the program's file was replaced or deleted.
-	cmd, said := exec.CommandContext(ctx, "/proc/self/exe"), &bytes.Buffer{}
+	cmd, said := exec.CommandContext(ctx, ownProgram()), &bytes.Buffer{}
 	cmd.Args, cmd.Env, cmd.Dir, cmd.Stderr = []string{"gatehouse-decoder", string(codec)}, []string{}, "/", &limitedWriter{said}
 	// A signal for the node's process group, such as Ctrl-C, must not make a good picture look damaged.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	return cmd, said
+}
+
+// ownProgram returns a path of this program. That in /proc works even if the file was replaced or deleted. A container
+// may lack it, and must still read JPEG.
+func ownProgram() string {
+	const running = "/proc/self/exe"
+	if _, err := os.Lstat(running); err == nil {
+		return running
+	}
+	path, err := exec.LookPath(os.Args[0])
+	if err == nil {
+		path, err = filepath.Abs(path)
+	}
+	if err != nil {
+		return running
+	}
+	return path
 }
 
 func start(cmd *exec.Cmd) error {
