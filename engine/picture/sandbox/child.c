@@ -61,8 +61,11 @@ static void load(int linked) {
 	if (!library && !linked)
 		gh_fail(GH_SYSTEM, "%s", dlerror());
 	DIR *all = opendir("/proc/self/fd");
-	if (!all)
-		gh_fail(GH_SYSTEM, "/proc/self/fd: %s", strerror(errno));
+	if (!all) { // without /proc, try each one
+		for (long fd = sysconf(_SC_OPEN_MAX) - 1; fd > 2; fd--)
+			close((int)fd);
+		return;
+	}
 	for (struct dirent *e; (e = readdir(all));) {
 		int fd = atoi(e->d_name);
 		if (fd > 2 && fd != dirfd(all))
