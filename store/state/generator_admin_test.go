@@ -160,7 +160,9 @@ func (g *generator) clusterMove() {
 		}
 		g.step(g.command(command.Type_SET_BACKUP, "", p))
 	case 2:
-		g.step(g.authority("certificate", "sealed key"))
+		if g.step(g.authority("certificate", "sealed key")); g.version() >= 3 {
+			g.step(g.rotate("certificate", step{next: "next"}))
+		}
 	case 5:
 		g.step(g.removeMember(oneOf(g, append(g.present(), "nod_none")...)))
 	case 3, 4:
