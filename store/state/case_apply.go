@@ -240,14 +240,20 @@ func (a *applier) addStep(c *command.Case, s *command.Step) *command.Step {
 // ReasonDoubted is the reason of a case that compliance has opened about an approval by the rules.
 const ReasonDoubted = "approval.doubted"
 
-// SinceDoubtedApprovals is the version from which an approval by the rules can be reopened, although it has no case.
-const SinceDoubtedApprovals = 6
+// sinceDoubtedApprovals is the version from which an approval by the rules can be reopened, although it has no case.
+const sinceDoubtedApprovals = 6
 
 // loadDecidedCase is loadCase, but treats an approval by the rules as a decided case of compliance.
 func (a *applier) loadDecidedCase(session string) (*command.Case, error) {
-	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, session))
-	if err != nil || s.GetState() != Approved || a.get(cases, key(a.Tenant, session)) != nil || !a.isVersionActive(SinceDoubtedApprovals) {
+	if !a.isVersionActive(sinceDoubtedApprovals) || a.get(cases, key(a.Tenant, session)) != nil {
 		return a.loadCase(session)
+	}
+	s, err := loadOptional[command.Session](a, sessions, key(a.Tenant, session))
+	if err != nil {
+		return nil, err
+	}
+	if s.GetState() != Approved {
+		return a.loadCase(session) // which says why there is none
 	}
 	if live, err := a.isLiveSubject(s.Subject); err != nil || !live {
 		return nil, cmp.Or(err, refuse(SubjectErased))
