@@ -149,7 +149,7 @@ func TestShadowAndCanaryOfTheNewestPack(t *testing.T) {
 		len(e.Outcomes) != 3 || s.Canary.Decided != 1 || len(d.Warnings) != 0 || d.Faces != 1 {
 		t.Errorf("%+v\n%+v", s, d)
 	}
-	if before, after := d.Before.Match, d.After.Match; before.Rate < 2e-3 || math.Abs(after.Rate-1e-3) > 1e-4 || d.After.Search.Score <= 0 {
+	if before, after := d.Before.Match, d.After.Match; before.Score >= after.Score || math.Abs(after.Rate-1e-3) > 1e-4 || d.After.Search.Score <= 0 {
 		t.Errorf("%+v", d)
 	}
 	if counts := appliancetest.Counts(n.Home.Leaves(t)); counts["decision.make"] != 4 {

@@ -57,7 +57,6 @@ func TestCancelled(t *testing.T) {
 			}
 			return err
 		}},
-		{"quality", func(ctx context.Context) error { _, err := e.Faces.MeasureQuality(ctx, big, &found[0]); return err }},
 		{"liveness", func(ctx context.Context) error { _, err := e.Faces.AssessLiveness(ctx, big, &found[0]); return err }},
 	} {
 		t.Run(c.name, func(t *testing.T) {

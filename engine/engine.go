@@ -8,6 +8,8 @@ package engine
 import (
 	"context"
 	"errors"
+	"fmt"
+	"sync"
 
 	"gatehouse/engine/document"
 	"gatehouse/engine/face"
@@ -24,7 +26,8 @@ type Config struct {
 	// Pack may be nil. The engine then only decodes pictures and lends its runtime to others (WithPack).
 	Pack *pack.Pack
 	// Decoders are the libraries for formats that are decoded in a sandboxed process. It also supplies
-	// the sample photographs and the font, without which models are placed on GPUs unmeasured.
+	// the sample photographs and the font, without which models are placed on GPUs unmeasured, and
+	// the built-in pack, which lends its mesh and its visibility model to a pack that lacks them.
 	Decoders sandbox.Libraries
 }
 
@@ -36,6 +39,7 @@ type Engine struct {
 	runtime  *onnx.Runtime
 	pack     *pack.Pack
 	decoders sandbox.Libraries
+	builtin  func() (*pack.Pack, error)
 }
 
 // Open loads the runtime. Models are loaded at their first use, or by Warm.
@@ -47,16 +51,31 @@ func Open(c Config) (*Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &Engine{runtime: rt, decoders: c.Decoders}
+	e := &Engine{runtime: rt, decoders: c.Decoders, builtin: sync.OnceValues(func() (*pack.Pack, error) { return openBuiltin(c.Decoders) })}
 	if c.Pack == nil {
 		return e, nil
 	}
 	return e.WithPack(c.Pack)
 }
 
+func openBuiltin(read sandbox.Libraries) (*pack.Pack, error) {
+	if read == nil {
+		return nil, fmt.Errorf("model for %s or %s %w", pack.FaceMesh, pack.FaceVisibility, pack.ErrMissing)
+	}
+	b, err := read(pack.BuiltinFile)
+	if err != nil {
+		return nil, err
+	}
+	return pack.Open(b)
+}
+
 // WithPack returns an engine for another pack. It shares e's workers, and the models that both packs have. Each
 // engine must be closed.
 func (e *Engine) WithPack(p *pack.Pack) (*Engine, error) {
+	p, err := p.Complete(e.builtin)
+	if err != nil {
+		return nil, err
+	}
 	// A pack that is rejected half-way would keep the shared sessions of its first models for ever. Building an
 	// engine loads nothing, so try it first where nothing is shared.
 	if _, err := e.build(e.runtime.Unshared(), p); err != nil {
@@ -66,7 +85,7 @@ func (e *Engine) WithPack(p *pack.Pack) (*Engine, error) {
 }
 
 func (e *Engine) build(rt *onnx.Runtime, p *pack.Pack) (_ *Engine, err error) {
-	other := &Engine{runtime: rt, pack: p, decoders: e.decoders}
+	other := &Engine{runtime: rt, pack: p, decoders: e.decoders, builtin: e.builtin}
 	if other.Faces, err = face.New(rt, p); err != nil {
 		return nil, err
 	}

@@ -64,7 +64,7 @@ func look(ctx context.Context, a *face.Analyser, p *picture.Picture) (s seen, er
 	if s.template, err = a.Embed(ctx, p, &s.found[0]); err != nil {
 		return s, err
 	}
-	if s.quality, err = a.MeasureQuality(ctx, p, &s.found[0]); err != nil {
+	if s.quality, err = face.MeasureQuality(p, &s.found[0]); err != nil {
 		return s, err
 	}
 	s.liveness, err = a.AssessLiveness(ctx, p, &s.found[0])
@@ -167,7 +167,6 @@ func TestClosed(t *testing.T) {
 		for what, use := range map[string]func() error{
 			"Detect":   func() error { _, err := e.Faces.Detect(t.Context(), p); return err },
 			"Embed":    func() error { _, err := e.Faces.Embed(t.Context(), p, &s.found[0]); return err },
-			"Quality":  func() error { _, err := e.Faces.MeasureQuality(t.Context(), p, &s.found[0]); return err },
 			"Liveness": func() error { _, err := e.Faces.AssessLiveness(t.Context(), p, &s.found[0]); return err },
 			"Read": func() error {
 				_, err := e.Documents.Read(t.Context(), p, document.Options{Today: today, Text: document.TextAlways})

@@ -13,6 +13,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -285,7 +286,7 @@ func TestPackThatSaysTheWrongThing(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			files := otherPack(t, c.v)
 			if c.want == onnx.ErrModel {
-				files[pack.ManifestFile] = bytes.ReplaceAll(files[pack.ManifestFile], []byte(`"nhwc"`), []byte(`"nchw"`))
+				files[pack.ManifestFile] = regexp.MustCompile(`("face",\s*"layout":\s*)"nhwc"`).ReplaceAll(files[pack.ManifestFile], []byte(`$1"nchw"`))
 			}
 			_, err := look(t.Context(), openPack(t, asFile(t, files)).Faces, p)
 			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), "test.recogniser") {
@@ -316,7 +317,7 @@ func TestPackThatDoesNotFit(t *testing.T) {
 	}{
 		{"no recogniser", manifest(func(m *pack.Manifest) { m.Models = m.Models[:len(m.Models)-1] }), pack.ErrMissing, "face-embed"},
 		{"no detector", manifest(func(m *pack.Manifest) { m.Models = m.Models[1:] }), pack.ErrMissing, "face-detect"},
-		{"a recogniser of 96 pixels", manifest(func(m *pack.Manifest) { last(m).Input.Width = 96 }), face.ErrUnsuitable, "blocks.onnx"},
+		{"a recogniser of any width", manifest(func(m *pack.Manifest) { last(m).Input.Width = 0 }), face.ErrUnsuitable, "blocks.onnx"},
 		{"a recogniser of eight faces at once", manifest(func(m *pack.Manifest) { last(m).Input.Batch = 8 }), face.ErrUnsuitable, "blocks.onnx"},
 		{"a recogniser of two outputs", manifest(func(m *pack.Manifest) { last(m).Outputs = []string{"a", "b"} }), face.ErrUnsuitable, "blocks.onnx"},
 	} {

@@ -15,18 +15,18 @@ import (
 // input would leave most of a network's arithmetic untested.
 type sampleSource func(name string) ([]byte, error)
 
-// samplePhoto is an embedded photograph, with the positions of the face and one eye in it.
+// samplePhoto is an embedded photograph, with the position of the face in it.
 type samplePhoto struct {
-	name      string
-	face, eye image.Point
-	side      int // of the square that a recogniser sees
+	name string
+	face image.Point
+	side int // of the square that a recogniser sees
 }
 
 // pictures returns pictures like those that a model of the task gets in a verification.
 func (read sampleSource) pictures(task pack.Task) (all []*picture.Picture, err error) {
 	for i, photo := range []samplePhoto{
-		{"samples/obama.jpg", image.Pt(495, 228), image.Pt(444, 211), 305},
-		{"samples/obama2.jpg", image.Pt(308, 396), image.Pt(368, 379), 380},
+		{"samples/obama.jpg", image.Pt(495, 228), 305},
+		{"samples/obama2.jpg", image.Pt(308, 396), 380},
 	} {
 		b, err := read(photo.name)
 		if err != nil {
@@ -42,8 +42,8 @@ func (read sampleSource) pictures(task pack.Task) (all []*picture.Picture, err e
 			w, h = 4*w, 3*h
 		case pack.FaceLiveness:
 			w, h = 2*w, 2*h
-		case pack.FaceEyes:
-			centre, w, h = photo.eye, w/4, h/4
+		case pack.FaceMesh:
+			w, h = 4*w/3, 4*h/3
 		}
 		p = cropSample(p, image.Rect(0, 0, w, h).Add(centre).Sub(image.Pt(w/2, h/2)))
 		if task != pack.TextDetect && task != pack.TextRecognise && task != pack.MRZRecognise {

@@ -76,10 +76,14 @@ func (c *converter) convert() error {
 	}
 	for _, t := range c.net.outputs {
 		x := &c.net.tensors[t]
-		if i, ok := c.maker[t]; !ok || c.net.ops[i].code != opReshape {
+		switch i, ok := c.maker[t]; {
+		case ok && c.net.ops[i].code == opReshape:
+			c.g.AddOutput(x.name, onnxwriter.Float32, dynamicShape(x.shape)...)
+		case ok && len(x.shape) == 4 && x.shape[1]*x.shape[2] == 1: // one pixel is the same in both layouts
+			c.g.AddOutput(x.name, onnxwriter.Float32, -1, int64(x.shape[3]), 1, 1)
+		default:
 			return fmt.Errorf("%w: output %q is not made by RESHAPE", errTFLite, x.name)
 		}
-		c.g.AddOutput(x.name, onnxwriter.Float32, dynamicShape(x.shape)...)
 	}
 	return nil
 }
@@ -147,17 +151,26 @@ func (c *converter) op(i int, op tfOp) error {
 		return c.reshape(op)
 	case opAdd:
 		if p, ok := c.prelus[i]; ok {
-			return c.prelu(p, op)
+			return c.prelu(p, 2, op)
 		}
 		return c.add(op)
+	case opPRelu:
+		if len(op.inputs) == 2 {
+			return c.prelu(prelu{op.inputs[0], op.inputs[1]}, 1, op)
+		}
+	case opMaxPool:
+		return c.maxPool(op)
+	case opPad:
+		return c.padChannels(op)
 	}
 	return fmt.Errorf("%w: it is not part of relu(x)+c·(x-|x|)", errTFLite)
 }
 
-func (c *converter) prelu(p prelu, op tfOp) error {
+// prelu converts a PReLU whose slope is factor times p.c.
+func (c *converter) prelu(p prelu, factor float32, op tfOp) error {
 	slope, x := &c.net.tensors[p.c], &c.net.tensors[p.x]
 	n := slope.elements()
-	if len(slope.shape) != 1 || slope.typ != typeFloat32 || len(x.shape) != 4 || x.shape[3] != n {
+	if len(slope.shape) == 0 || slope.shape[len(slope.shape)-1] != n || slope.typ != typeFloat32 || len(x.shape) != 4 || x.shape[3] != n {
 		return fmt.Errorf("%w: slope of shape %v for %v", errTFLite, slope.shape, x.shape)
 	}
 	v, err := c.floats(p.c)
@@ -165,7 +178,7 @@ func (c *converter) prelu(p prelu, op tfOp) error {
 		return err
 	}
 	for i := range v {
-		v[i] *= 2
+		v[i] *= factor
 	}
 	addPReLU(c.g, c.name(p.x), c.name(op.outputs[0]), v)
 	return nil
@@ -212,18 +225,47 @@ func (c *converter) conv(op tfOp) error {
 	if len(b) != int(dims[0]) || int(dims[1])*groups != x.shape[3] || op.code == opDepthwiseConv && s[0] != 1 {
 		return fmt.Errorf("%w: shapes %v, filter %v, bias %v", errTFLite, x.shape, s, bias.shape)
 	}
-	pad := "VALID"
-	if op.padding == padSame {
-		pad = "SAME_UPPER" // TFLite puts the odd pixel at the end
-	}
 	out := c.name(op.outputs[0])
 	c.g.AddFloats(out+"/filter", dims, w)
 	c.g.AddFloats(out+"/bias", []int64{dims[0]}, b)
 	c.g.AddNode("Conv", []string{c.name(op.inputs[0]), out + "/filter", out + "/bias"}, []string{out},
-		onnxwriter.Attr{Name: "auto_pad", Value: pad},
+		op.autoPad(),
 		onnxwriter.Attr{Name: "group", Value: int64(groups)},
 		onnxwriter.Attr{Name: "kernel_shape", Value: dims[2:]},
 		onnxwriter.Attr{Name: "strides", Value: []int64{int64(op.strideH), int64(op.strideW)}})
+	return nil
+}
+
+func (op *tfOp) autoPad() onnxwriter.Attr {
+	if op.padding == padSame {
+		return onnxwriter.Attr{Name: "auto_pad", Value: "SAME_UPPER"} // TFLite puts the odd pixel at the end
+	}
+	return onnxwriter.Attr{Name: "auto_pad", Value: "VALID"}
+}
+
+func (c *converter) maxPool(op tfOp) error {
+	if len(op.inputs) != 1 {
+		return fmt.Errorf("%w: %d inputs", errTFLite, len(op.inputs))
+	}
+	c.g.AddNode("MaxPool", []string{c.name(op.inputs[0])}, []string{c.name(op.outputs[0])}, op.autoPad(),
+		onnxwriter.Attr{Name: "kernel_shape", Value: []int64{int64(op.poolH), int64(op.poolW)}},
+		onnxwriter.Attr{Name: "strides", Value: []int64{int64(op.strideH), int64(op.strideW)}})
+	return nil
+}
+
+// padChannels converts a PAD that appends channels of zeros, as a residual connection does where the network widens.
+func (c *converter) padChannels(op tfOp) error {
+	const before = 7 * 4 // bytes of the paddings before the last: that after the channels
+	if len(op.inputs) != 2 {
+		return fmt.Errorf("%w: %d inputs", errTFLite, len(op.inputs))
+	}
+	pads := c.net.tensors[op.inputs[1]].data
+	if len(pads) != before+4 || slices.Max(pads[:before]) != 0 {
+		return fmt.Errorf("%w: it pads more than the end of the channels", errTFLite)
+	}
+	out := c.name(op.outputs[0])
+	c.g.AddInts(out+"/pads", []int64{8}, []int64{0, 0, 0, 0, 0, int64(binary.LittleEndian.Uint32(pads[before:])), 0, 0})
+	c.g.AddNode("Pad", []string{c.name(op.inputs[0]), out + "/pads"}, []string{out})
 	return nil
 }
 

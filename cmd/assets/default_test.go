@@ -4,7 +4,6 @@ import (
 	"math"
 	"os"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -20,7 +19,7 @@ func builtPacks(t *testing.T) []*pack.Pack {
 		t.Fatalf("%v; run make assets", err)
 	}
 	packs, err := pack.OpenBuiltin(b)
-	if err != nil || len(packs) != 2 {
+	if err != nil || len(packs) != 3 {
 		t.Fatalf("%d packs, %v; run make assets", len(packs), err)
 	}
 	return packs
@@ -30,6 +29,7 @@ func builtPacks(t *testing.T) []*pack.Pack {
 func TestTemplateSpacesDoNotChange(t *testing.T) {
 	packs := builtPacks(t)
 	for i, want := range []struct{ name, id, digest string }{
+		{"gatehouse-default-3", "gatehouse-default-3/mesh+b192+sface128", "de6971a9ab273000c3f7c3f5ea55104cbe62a91b7bc1f89ee2c010a71c6e4fc0"},
 		{"gatehouse-default-2", "gatehouse-default-2/b192+sface128", "9a0ec4d29c587836793c18d13f2bf8c9c48c3c747e5f23cc090f828931ee0b6d"},
 		{"gatehouse-default-1", "gatehouse-default-1/a512+b192", "e00e1b0eab791d3277429f22e5421e0691b6b268ad1456c7d5245b3189e33bd5"},
 	} {
@@ -37,17 +37,24 @@ func TestTemplateSpacesDoNotChange(t *testing.T) {
 			t.Errorf("pack %s has the ID %s and the digest %s, want %v", p.Name(), p.Calibration.Match.EmbeddingID, p.RecogniserDigest(), want)
 		}
 	}
-	others := func(p *pack.Pack) []pack.Model {
-		return slices.DeleteFunc(slices.Clone(p.Models), func(m pack.Model) bool { return m.Task == pack.FaceEmbed })
-	}
-	if !reflect.DeepEqual(others(packs[0]), others(packs[1])) || packs[0].Calibration.Liveness != packs[1].Calibration.Liveness {
-		t.Error("the packs differ in more than their recognisers")
+	// The alignment is a part of a template too.
+	for i, want := range [][]string{{"face_mesh.onnx"}, {"fr_detect.onnx", "fr_landmark.onnx"}, {"fr_detect.onnx", "fr_landmark.onnx"}} {
+		var got []string
+		for _, m := range slices.Concat(packs[i].Find(pack.FaceDetect), packs[i].Find(pack.FaceLandmarks)) {
+			got = append(got, m.File.Name)
+		}
+		if i == 0 { // its detector may be the fallback
+			got = append(got[1:], packs[i].Find(pack.FaceMesh)[0].File.Name)
+		}
+		if !slices.Equal(got, want) || packs[i].Calibration.Liveness != packs[0].Calibration.Liveness {
+			t.Errorf("%s aligns with %v, and has the liveness thresholds %v", packs[i].Name(), got, packs[i].Calibration.Liveness)
+		}
 	}
 }
 
 // An upgraded cluster keeps the thresholds of release 0.3.0, but publishes the rate within groups.
 func TestEarlierPackKeepsItsThresholds(t *testing.T) {
-	m := &builtPacks(t)[1].Calibration.Match
+	m := &builtPacks(t)[2].Calibration.Match
 	search, _ := m.SearchThreshold(pack.DefaultFPIR, 1_002_140)
 	got := []float64{m.Review, m.Match, m.Duplicate, m.MatchThreshold(3e-3), m.MatchThreshold(3e-4), m.MatchThreshold(3e-6), search}
 	want := []float64{.3766, .4516, .5156, .3766, .4516, .6203, .7608}
@@ -63,9 +70,9 @@ func TestEarlierPackKeepsItsThresholds(t *testing.T) {
 // the input that its contract promises.
 func TestDefaultPack(t *testing.T) {
 	p := builtPacks(t)[0]
-	id, models, live := "gatehouse-default", 11, 0.7
+	id, models, live := "gatehouse-default", 10, 0.7
 	if p.IsStarter() {
-		id, models, live = pack.StarterID, 10, 0.5
+		id, models, live = pack.StarterID, 9, 0.5
 	}
 	if p.ID != id || len(p.Models) != models || len(p.Find(pack.FaceEmbed)) != 2 || p.Calibration.Liveness.Live != live {
 		t.Errorf("pack %s has %d models and the liveness threshold %g", p.ID, len(p.Models), p.Calibration.Liveness.Live)
@@ -131,9 +138,11 @@ func TestNotice(t *testing.T) {
 			}
 		}
 	}
-	for _, f := range l.Liveness.Files {
-		if name := filepath.Base(f.Becomes[0]); !strings.Contains(notice, name) || !strings.Contains(notice, l.Liveness.Package) {
-			t.Errorf("NOTICE does not name %s of %s", name, l.Liveness.Package)
+	for _, p := range l.Published {
+		for _, f := range p.Files {
+			if name := filepath.Base(f.Becomes[0]); !strings.Contains(notice, name) || !strings.Contains(notice, p.Package) {
+				t.Errorf("NOTICE does not name %s of %s", name, p.Package)
+			}
 		}
 	}
 	modules, err := goLicences(t.Context(), "../..", true)

@@ -22,8 +22,8 @@ var (
 type lock struct {
 	Format    int        `json:"format"`
 	Artefacts []artefact `json:"artefacts"`
-	// Liveness pins the models that no package carries; nil for none.
-	Liveness *livenessLock `json:"liveness,omitempty"`
+	// Published pins the models that no package carries.
+	Published []published `json:"published,omitempty"`
 	// Tools lists the packages that a release build needs besides Go. They are unpacked unchanged.
 	Tools []artefact `json:"tools"`
 	// CUDA lists the sources of the CUDA pack.
@@ -34,7 +34,7 @@ type lock struct {
 	// empty.
 	GoLicences string `json:"go_licences"`
 
-	starter bool // the liveness models are not available
+	fallbacks []*fallback // for the published models that are not available
 }
 
 // artefact is one package file as its client fetches it.
@@ -63,8 +63,8 @@ type lockedFile struct {
 	Licence   string     `json:"licence"`
 	Becomes   []string   `json:"becomes"`
 	Converted *converted `json:"converted,omitempty"`
-	// StarterOnly leaves the file out if the liveness models are available.
-	StarterOnly bool `json:"starter_only,omitempty"`
+	// Replaces leaves the file out if the published models of this package are available.
+	Replaces string `json:"replaces,omitempty"`
 }
 
 // converted is what a conversion must yield, so that a change of the converter
@@ -110,8 +110,8 @@ func (l *lock) check() error {
 			}
 		}
 	}
-	if l.Liveness != nil {
-		if err := l.Liveness.check(); err != nil {
+	for i := range l.Published {
+		if err := l.Published[i].check(); err != nil {
 			return err
 		}
 	}

@@ -1,15 +1,10 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"gatehouse/engine/onnxwriter"
 )
-
-var errMiniFASNet = errors.New("not the weights of a MiniFASNet")
 
 // The input side and the classes of the published MiniFASNet models.
 const (
@@ -25,7 +20,7 @@ func convertMiniFASNet(b []byte, source string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	n := &miniFASNet{g: onnxwriter.New("MiniFASNet", "gatehouse cmd/assets"), unused: weights}
+	n := &miniFASNet{torchLayers{g: onnxwriter.New("MiniFASNet", "gatehouse cmd/assets"), prefix: dataParallel, unused: weights}}
 	n.g.AddMetadata("converted_from", source)
 	n.g.AddInput("input", onnxwriter.Float32, -1, 3, miniFASNetSide, miniFASNetSide)
 	x := n.activated("input", "conv1", 2, 1)
@@ -38,82 +33,14 @@ func convertMiniFASNet(b []byte, source string) ([]byte, error) {
 	x = n.node("Flatten", "flatten", []string{x})
 	x = n.batchNorm(n.linear(x, "linear", "linear"), "bn")
 	n.g.AddOutput(n.linear(x, "prob", "output"), onnxwriter.Float32, -1, miniFASNetClasses)
-	if n.err != nil {
-		return nil, n.err
-	}
-	if len(n.unused) > 0 {
-		return nil, fmt.Errorf("%w: no layer uses %q", errMiniFASNet, slices.Min(slices.Collect(maps.Keys(n.unused))))
-	}
-	return n.g.Marshal()
+	return n.marshal()
 }
 
-// miniFASNet writes the layers of the model. Each method takes the name of its input
-// and the layer's name in the state dictionary, and returns the name of its output.
-type miniFASNet struct {
-	g      *onnxwriter.Graph
-	unused map[string]torchTensor
-	err    error
-}
+// miniFASNet writes the blocks of the model.
+type miniFASNet struct{ torchLayers }
 
 // dataParallel is the prefix of all names in a model that was trained on several GPUs.
 const dataParallel = "module."
-
-func (n *miniFASNet) has(name string) bool {
-	_, ok := n.unused[dataParallel+name]
-	return ok
-}
-
-// take removes a tensor from the unused ones. If there is none of this rank, it records
-// the error and returns dimensions of zero.
-func (n *miniFASNet) take(name string, rank int) torchTensor {
-	t := n.unused[dataParallel+name]
-	delete(n.unused, dataParallel+name)
-	if len(t.dims) == rank {
-		return t
-	}
-	if n.err == nil {
-		n.err = fmt.Errorf("%w: there is no tensor %q of %d dimensions", errMiniFASNet, name, rank)
-	}
-	return torchTensor{dims: make([]int64, rank)}
-}
-
-// constant adds a tensor to the graph under its own name, and returns its dimensions.
-func (n *miniFASNet) constant(name string, rank int) []int64 {
-	t := n.take(name, rank)
-	n.g.AddFloats(name, t.dims, t.values)
-	return t.dims
-}
-
-func (n *miniFASNet) node(op, out string, in []string, attrs ...onnxwriter.Attr) string {
-	n.g.AddNode(op, in, []string{out}, attrs...)
-	return out
-}
-
-// conv adds a convolution, which is depthwise if each of its filters has one channel.
-func (n *miniFASNet) conv(x, layer string, stride, pad int64) string {
-	dims, groups := n.constant(layer+".weight", 4), int64(1)
-	if dims[1] == 1 {
-		groups = dims[0]
-	}
-	return n.node("Conv", layer, []string{x, layer + ".weight"},
-		onnxwriter.Attr{Name: "group", Value: groups}, onnxwriter.Attr{Name: "kernel_shape", Value: dims[2:]},
-		onnxwriter.Attr{Name: "strides", Value: []int64{stride, stride}}, onnxwriter.Attr{Name: "pads", Value: []int64{pad, pad, pad, pad}})
-}
-
-// batchNorm needs no epsilon, since PyTorch and ONNX have the same default.
-func (n *miniFASNet) batchNorm(x, layer string) string {
-	in := []string{x}
-	for _, part := range []string{".weight", ".bias", ".running_mean", ".running_var"} {
-		n.constant(layer+part, 1)
-		in = append(in, layer+part)
-	}
-	return n.node("BatchNormalization", layer, in)
-}
-
-func (n *miniFASNet) linear(x, layer, out string) string {
-	n.constant(layer+".weight", 2)
-	return n.node("Gemm", out, []string{x, layer + ".weight"}, onnxwriter.Attr{Name: "transB", Value: int64(1)})
-}
 
 // normalised adds a convolution and a batch norm.
 func (n *miniFASNet) normalised(x, layer string, stride, pad int64) string {

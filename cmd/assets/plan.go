@@ -112,8 +112,8 @@ func newPlan(ctx context.Context, l *lock, root string, offline bool) (*plan, er
 			return nil, fmt.Errorf("%w: %d files become %s; only texts are joined", errLock, len(o.parts), name)
 		}
 	}
-	if l.starter {
-		if err := p.useStarter(filepath.Join(root, l.Liveness.Starter)); err != nil {
+	for _, f := range l.fallbacks {
+		if err := p.useFallback(f); err != nil {
 			return nil, err
 		}
 	}

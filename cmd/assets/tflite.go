@@ -1,8 +1,13 @@
 package main
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
+
+	"github.com/x448/float16"
 )
 
 // Limits on a TFLite file, each far above what MobileFaceNet.tflite needs
@@ -24,24 +29,30 @@ const (
 	opAdd           = 0
 	opConv          = 3
 	opDepthwiseConv = 4
+	opDequantize    = 6
+	opMaxPool       = 17
 	opMul           = 18
 	opRelu          = 19
 	opReshape       = 22
+	opPad           = 34
 	opSub           = 41
+	opPRelu         = 54
 	opAbs           = 101
 )
 
 var opNames = map[int]string{
 	opAdd: "ADD", opConv: "CONV_2D", opDepthwiseConv: "DEPTHWISE_CONV_2D", opMul: "MUL",
 	opRelu: "RELU", opReshape: "RESHAPE", opSub: "SUB", opAbs: "ABS",
+	opDequantize: "DEQUANTIZE", opMaxPool: "MAX_POOL_2D", opPad: "PAD", opPRelu: "PRELU",
 }
 
 // optionsOf is the BuiltinOptions number that an operator must carry.
-var optionsOf = map[int]int{opConv: 1, opDepthwiseConv: 2, opAdd: 11, opReshape: 17, opMul: 21, opSub: 28}
+var optionsOf = map[int]int{opConv: 1, opDepthwiseConv: 2, opMaxPool: 5, opAdd: 11, opReshape: 17, opMul: 21, opSub: 28}
 
 // Element types, numbered as TensorType.
 const (
 	typeFloat32 = 0
+	typeFloat16 = 1
 	typeInt32   = 2
 )
 
@@ -71,6 +82,7 @@ type tfOp struct {
 	outputs          []int
 	padding          int
 	strideW, strideH int
+	poolW, poolH     int
 }
 
 func (t *tfTensor) elements() int {
@@ -81,7 +93,7 @@ func (t *tfTensor) elements() int {
 	return n
 }
 
-// readTFLite reads a TFLite file of one graph made of the eight operators
+// readTFLite reads a TFLite file of one graph made of the operators
 // above, without fused activations and dilation.
 func readTFLite(b []byte) (*tflite, error) {
 	if len(b) < 8 || len(b) > maxTFLite || string(b[4:8]) != "TFL3" {
@@ -125,12 +137,23 @@ func (net *tflite) readTensors(model, g table) error {
 			return fmt.Errorf("%w: tensor %q has no buffer %d", errTFLite, x.name, i)
 		}
 		x.data = buffers[i].bytes(0, maxTFLite)
+		if x.data != nil && x.typ == typeFloat16 && len(x.data) == 2*n {
+			x.typ, x.data = typeFloat32, widen(x.data)
+		}
 		if x.data != nil && (x.typ != typeFloat32 && x.typ != typeInt32 || len(x.data) != 4*n) {
 			return fmt.Errorf("%w: tensor %q: %d bytes of type %d for the shape %v", errTFLite, x.name, len(x.data), x.typ, x.shape)
 		}
 		net.tensors = append(net.tensors, x)
 	}
 	return nil
+}
+
+// widen converts float16 values to float32.
+func widen(half []byte) (full []byte) {
+	for v := range slices.Chunk(half, 2) {
+		full = binary.LittleEndian.AppendUint32(full, math.Float32bits(float16.Frombits(binary.LittleEndian.Uint16(v)).Float32()))
+	}
+	return full
 }
 
 func (net *tflite) readOps(model, g table) error {
@@ -154,6 +177,10 @@ func (net *tflite) readOps(model, g table) error {
 		if err := op.readOptions(t); err != nil {
 			return fmt.Errorf("operator %d: %w", i, err)
 		}
+		if op.code == opDequantize && len(op.inputs) == 1 && len(op.outputs) == 1 && net.tensors[op.inputs[0]].data != nil {
+			net.tensors[op.outputs[0]] = net.tensors[op.inputs[0]] // already widened
+			continue
+		}
 		net.ops = append(net.ops, op)
 	}
 	return nil
@@ -176,11 +203,14 @@ func (op *tfOp) readOptions(t table) error {
 	case opDepthwiseConv:
 		op.padding, op.strideW, op.strideH = o.u8(0, 0), o.i32(1, 0), o.i32(2, 0)
 		fused, dilation = o.u8(4, 0), max(o.i32(5, 1), o.i32(6, 1))
+	case opMaxPool:
+		op.padding, op.strideW, op.strideH = o.u8(0, 0), o.i32(1, 0), o.i32(2, 0)
+		op.poolW, op.poolH, fused = o.i32(3, 0), o.i32(4, 0), o.u8(5, 0)
 	}
 	if fused != 0 || dilation != 1 {
 		return fmt.Errorf("%w: %s with fused activation %d, dilation %d; none is expected", errTFLite, opNames[op.code], fused, dilation)
 	}
-	if op.code == opConv || op.code == opDepthwiseConv {
+	if op.code == opConv || op.code == opDepthwiseConv || op.code == opMaxPool {
 		if op.padding != padSame && op.padding != padValid || op.strideW < 1 || op.strideH < 1 || op.strideW > 64 || op.strideH > 64 {
 			return fmt.Errorf("%w: padding %d, stride %d×%d", errTFLite, op.padding, op.strideW, op.strideH)
 		}

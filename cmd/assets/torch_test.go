@@ -70,7 +70,7 @@ func TestReadStateDictRefuses(t *testing.T) {
 
 func TestConvertMiniFASNetRefusesOtherWeights(t *testing.T) {
 	_, err := convertMiniFASNet([]byte(torchFile()), "test")
-	if !errors.Is(err, errMiniFASNet) || !strings.Contains(err.Error(), "conv1.conv.weight") {
+	if !errors.Is(err, errWeights) || !strings.Contains(err.Error(), "conv1.conv.weight") {
 		t.Errorf("got %v, want the name of the first missing tensor", err)
 	}
 }

@@ -48,11 +48,12 @@ import (
 const usage = `Usage: go run ./cmd/eval COMMAND [flags]
 
   accuracy   measure on the evaluation data; skipped where that is absent
-  calibrate  fit the built-in packs' calibrations anew, and write them into cmd/assets
+  calibrate  fit the newest built-in pack's calibration anew, and write it into cmd/assets
   camera     verify real phone pictures of specimens and of their photocopies
   challenge  count the simulated customers and attacks that pass the liveness challenge
   chips      verify genuine, altered and foreign chips, and count those that get chip assurance
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
+  selfies    count the people, animals and covered faces that the selfie checks accept
   fp16       compare the results of half precision, emulated on the CPU, with the usual ones
   zones      read partly occluded and intact MRZs; half an hour
   barcodes   read PDF417 and QR symbols, beside zxing-cpp
@@ -188,6 +189,9 @@ func (f *flags) verbs() map[string]func(context.Context, *figure.Report) error {
 		"calibrate": func(ctx context.Context, r *figure.Report) error {
 			return faces.Calibrate(ctx, r, &faces.Corpus{Data: f.data, Fresh: f.fresh, Progress: r.Progress}, filepath.Join("cmd", "assets"))
 		},
+		"selfies": func(ctx context.Context, r *figure.Report) error {
+			return faces.MeasureSelfies(ctx, r, f.data, f.verbose)
+		},
 		"camera": func(ctx context.Context, r *figure.Report) error {
 			return decisions.RunCamera(ctx, r, decisions.Options{Data: f.data, Cases: f.rows, Failures: f.failures}, f.only == "tuning")
 		},
@@ -265,7 +269,7 @@ func (f *flags) set() *flag.FlagSet {
 	fs := flag.NewFlagSet("eval", flag.ContinueOnError)
 	fs.SetOutput(io.Discard)
 	fs.StringVar(&f.data, "data", "../shared/data",
-		"`DIR` with the evaluation data (accuracy, calibrate, camera, challenge, chips, decisions, fp16, peers, screening)")
+		"`DIR` with the evaluation data (accuracy, calibrate, camera, challenge, chips, decisions, fp16, peers, screening, selfies)")
 	fs.StringVar(&f.only,
 		"only", "", "this `PART` alone: of accuracy faces, mrz, print, liveness or trust; of service api, writes, uploads, start, webhooks, capacity, "+
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+

@@ -29,6 +29,13 @@ const (
 // MinImpostorPairs is the number of pairs within groups that Match needs: 20 false matches at MatchFMR.
 const MinImpostorPairs = 20_000
 
+const (
+	// handful is the number of the worst mated pairs that never set the review threshold, because their labels may be wrong.
+	handful = 5
+	// MinMatedPairs is the number of mated pairs from which the review threshold rests on ten of them.
+	MinMatedPairs = 10 / reviewFNMR
+)
+
 // The tables reach down to these rates. An FPIR of 1e-6 among 100 million faces needs the second.
 const (
 	lowestComparisonFMR = 1e-6
@@ -61,11 +68,30 @@ func Match(ctx context.Context, samples []Sample, dataSet string) (*pack.MatchCa
 		return nil, err
 	}
 	if m.GenuinePairs = mated.Pairs; mated.Pairs > 0 {
-		m.Review = min(m.Review, roundScore(mated.Threshold(1-reviewFNMR)-binWidth))
+		if missed := max(reviewFNMR, (handful+0.5)/float64(mated.Pairs)); missed < 0.5 {
+			m.Review = min(m.Review, roundScore(mated.Threshold(1-missed)-binWidth))
+		}
 		m.TAR = TrueAcceptRates(mated, m)
 	}
 	m.Groups, err = GroupRates(ctx, samples, m.Match)
 	return m, err
+}
+
+// Include raises m's rates and its match threshold so that they also hold for another kind of picture, of which there are too few
+// to count rare false matches. It takes the similarities within groups to be normally distributed, with a margin for that.
+// The review threshold stays, because it protects honest customers from a rejection.
+func Include(m *pack.MatchCalibration, within *Distribution) error {
+	const minPairs, margin = 1000, 1.5
+	if within.Pairs < minPairs {
+		return fmt.Errorf("%w: %d pairs of different people of the same group and sex, but %d are needed", ErrData, within.Pairs, minPairs)
+	}
+	mean, deviation := within.meanAndDeviation()
+	for i, p := range m.FMR {
+		m.FMR[i].Score = max(p.Score, roundScore(mean+deviation*probit(p.Rate/margin)))
+	}
+	m.ImpostorPairs, m.MeasuredTo = m.ImpostorPairs+within.Pairs, min(m.MeasuredTo, within.Threshold(minCount/float64(within.Pairs)))
+	m.Match = roundScore(m.MatchThreshold(MatchFMR))
+	return nil
 }
 
 // Search calibrates searches on all pairs of different people.

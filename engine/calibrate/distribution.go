@@ -50,6 +50,16 @@ func (d *Distribution) Threshold(rate float64) float64 {
 	return -1
 }
 
+// meanAndDeviation returns the mean and the standard deviation of the similarities.
+func (d *Distribution) meanAndDeviation() (mean, deviation float64) {
+	var squares float64
+	for i, count := range d.bins {
+		score, share := float64(i-binsPerUnit)*binWidth, float64(count)/float64(d.Pairs)
+		mean, squares = mean+share*score, squares+share*score*score
+	}
+	return mean, math.Sqrt(squares - mean*mean)
+}
+
 func roundScore(score float64) float64 { return math.Round(score*binsPerUnit) / binsPerUnit }
 
 // roundRate rounds to four significant digits, which keeps calibration files readable.

@@ -11,6 +11,27 @@ const (
 	seniorAge = 45
 )
 
+// MayShowMinor reports whether the portrait may have been taken before the holder was 18. Without a printed date of issue,
+// it assumes the usual longest validity.
+func (d *Document) MayShowMinor(today time.Time) bool {
+	const usualValidity, oldestPortraitMonths = 10, 6 // years; issuers ask for a picture of the last six months
+	f := d.UsableIdentity()
+	if f == nil {
+		return false
+	}
+	birth, known := parseDate(f.Birth.ISO)
+	if expiry, ok := parseDate(f.Expiry.ISO); ok {
+		today = expiry.time()
+	}
+	issued := today.AddDate(-usualValidity, 0, 0)
+	if d.Print != nil {
+		if printed, ok := parseDate(d.Print.Issued); ok {
+			issued = printed.time()
+		}
+	}
+	return known && issued.Before(birth.time().AddDate(18, oldestPortraitMonths, 0))
+}
+
 // PlausibleValidity reports whether the validity period is plausible for the document type and the holder's
 // age. known is false if the dates are missing or ambiguous.
 func (d *Document) PlausibleValidity(today time.Time) (plausible, known bool) {

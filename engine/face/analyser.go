@@ -6,6 +6,7 @@
 package face
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -15,9 +16,12 @@ import (
 
 // Analyser holds the face models of a pack. It is safe for concurrent use.
 type Analyser struct {
-	detector, landmarks, pose, eyes *onnx.Network
-	liveness, recognisers           []*onnx.Network
-	calibration                     *pack.Calibration
+	detector, mesh, visibility *onnx.Network
+	landmarks                  *onnx.Network // nil if the mesh aligns the faces
+	liveness, recognisers      []*onnx.Network
+	calibration                *pack.Calibration
+	// alignment identifies the models that decide how a face is aligned.
+	alignment string
 }
 
 // New returns an Analyser for the face models of a pack. Models are loaded on first use.
@@ -27,19 +31,20 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
 		net     **onnx.Network
 		task    pack.Task
 		outputs int
-	}{
-		{&a.detector, pack.FaceDetect, 2}, {&a.landmarks, pack.FaceLandmarks, 1},
-		{&a.pose, pack.FacePose, 3}, {&a.eyes, pack.FaceEyes, 1},
-	} {
+	}{{&a.detector, pack.FaceDetect, 2}, {&a.mesh, pack.FaceMesh, 2}, {&a.visibility, pack.FaceVisibility, 1}, {&a.landmarks, pack.FaceLandmarks, 1}} {
 		m, err := p.FindOne(n.task)
-		if err != nil {
-			return nil, err
+		if err != nil && n.task == pack.FaceLandmarks {
+			continue
 		}
-		if err := checkFixedInput(m, n.outputs); err != nil {
+		if err == nil {
+			err = checkFixedInput(m, n.outputs)
+		}
+		if err != nil {
 			return nil, err
 		}
 		*n.net = rt.NewNetwork(p, m)
 	}
+	a.alignment = a.detector.Model.SHA256 + cmp.Or(a.landmarks, a.mesh).Model.SHA256
 	for _, m := range p.Find(pack.FaceLiveness) {
 		if err := checkFixedInput(m, 1); err != nil {
 			return nil, err
@@ -50,9 +55,8 @@ func New(rt *onnx.Runtime, p *pack.Pack) (*Analyser, error) {
 		return nil, fmt.Errorf("model for %s %w", pack.FaceLiveness, pack.ErrMissing)
 	}
 	for _, m := range p.Find(pack.FaceEmbed) {
-		if m.Input.Width != alignedSize || m.Input.Height != alignedSize || m.Input.Batch > 1 || len(m.Outputs) != 1 {
-			return nil, fmt.Errorf("%s: %w: a recogniser must take %d×%d pixels with batch size 1 or dynamic, and have one output",
-				m.File.Name, ErrUnsuitable, alignedSize, alignedSize)
+		if err := checkFixedInput(m, 1); err != nil {
+			return nil, err
 		}
 		a.recognisers = append(a.recognisers, rt.NewNetwork(p, m))
 	}
@@ -72,5 +76,6 @@ func checkFixedInput(m *pack.Model, outputs int) error {
 
 // Networks returns the analyser's models.
 func (a *Analyser) Networks() []*onnx.Network {
-	return slices.Concat([]*onnx.Network{a.detector, a.landmarks}, a.liveness, []*onnx.Network{a.pose, a.eyes}, a.recognisers)
+	all := slices.Concat([]*onnx.Network{a.detector, a.landmarks, a.mesh}, a.liveness, []*onnx.Network{a.visibility}, a.recognisers)
+	return slices.DeleteFunc(all, func(n *onnx.Network) bool { return n == nil })
 }

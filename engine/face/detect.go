@@ -1,10 +1,12 @@
 package face
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 
 	"gatehouse/engine/onnx"
@@ -40,8 +42,9 @@ type Face struct {
 	// The following fields refer to the downscaled, upright picture that the models see.
 	quarterTurns int // clockwise quarter turns that make the face upright
 	box          Box
-	points       [68]Point
 	fivePoints   [5]Point
+	mesh         *Mesh
+	alignment    string // Analyser.alignment of the finder
 	// aligned caches the result of Align, which is expensive for a large face. It is not safe for concurrent
 	// use.
 	aligned *picture.Picture
@@ -73,6 +76,7 @@ func (f Face) Through(t picture.Transform) Face {
 // Detector parameters. With these values it misses no face in 2,622 LFW frames.
 const (
 	minScore    = 0.7
+	faintScore  = 0.3
 	maxOverlap  = 0.3 // intersection over union
 	paddingGrey = 127 // grey level of the padding
 	// detectorSide is the long side to which pictures are downscaled for detection. The model's input is
@@ -81,14 +85,11 @@ const (
 	// tileFraction is the fraction of each side covered by one of four overlapping tiles, which are searched
 	// if the whole picture shows no face.
 	tileFraction = 0.6
-	// surelyUpright is the open-eye probability at which a face counts as upright. The detector also finds
-	// sideways and upside-down faces, with scores up to 1.0, but only one of 631 had an eye that looked open.
-	// Below this value, the four rotations are compared by detector score times template strength, and a
-	// rotation must win by the factor clearlyStronger. Of 302 LFW frames, none is wrongly rotated; after
-	// rotating them by quarter turns, 22 of 906 are not corrected (40 with gatehouse-default-1, and 143 if
-	// only mobilefacenet is asked).
-	surelyUpright   = 0.9
-	clearlyStronger = 1.2
+	// surelyUpright is the mesh's presence at which a face counts as upright. The detector also finds sideways and
+	// upside-down faces, with scores up to 1.0, but none of 384 from FairFace reached it. Below it the four rotations are
+	// compared, and the expected one has a head start. Then none of 221 FairFace pictures is wrongly rotated; after
+	// rotating them by quarter turns, 17 of 663 are not corrected.
+	surelyUpright, headStart = 13, 6
 )
 
 // Detect returns the faces in p, largest first. If it finds no upright face, it tries the picture rotated by
@@ -100,59 +101,71 @@ func (a *Analyser) Detect(ctx context.Context, p *picture.Picture) ([]Face, erro
 // DetectRotated is Detect for a picture that is probably upright after 0 to 3 clockwise quarter turns. The face alone does not
 // always show that, but a document's text does.
 func (a *Analyser) DetectRotated(ctx context.Context, p *picture.Picture, quarters int) ([]Face, error) {
-	var best []Face
-	var bestStrength float64
-	for _, turn := range []int{0, 1, 3, 2} {
-		v := newRotatedView(p, (quarters+turn)%4)
-		boxes, err := a.detectBoxes(ctx, v, picture.Identity(), v.small.Width, v.small.Height)
-		if err != nil {
+	v, boxes, largest, err := a.detectUpright(ctx, p, quarters)
+	if err == nil && largest == nil {
+		v = newRotatedView(p, quarters)
+		boxes, err = a.detectInTiles(ctx, v)
+	}
+	if err != nil {
+		return nil, err
+	}
+	faces := make([]Face, len(boxes))
+	for i, b := range boxes {
+		var known *Mesh
+		if i == 0 {
+			known = largest
+		}
+		if faces[i], err = a.locateLandmarks(ctx, v, b, known); err != nil {
 			return nil, err
+		}
+	}
+	return faces, nil
+}
+
+// detectUpright returns the rotation in which the largest face is upright, its boxes, and the mesh of the first. All are nil if no
+// rotation shows a face.
+func (a *Analyser) detectUpright(ctx context.Context, p *picture.Picture, quarters int) (best *rotatedView, found []scoredBox, largest *Mesh, _ error) {
+	highest := math.Inf(-1)
+	for i, turn := range []int{0, 1, 3, 2, 0} {
+		least := minScore
+		if i == 4 { // Before a doubtful rotation wins, look harder for a face that is upright, such as one behind a mask.
+			if best == nil || best.turn == quarters {
+				break
+			}
+			least = faintScore
+		}
+		v := newRotatedView(p, (quarters+turn)%4)
+		boxes, err := a.detectBoxesAbove(ctx, v, picture.Identity(), v.small.Width, v.small.Height, least)
+		if i == 4 {
+			boxes = boxes[:min(len(boxes), 1)]
+		}
+		if err != nil {
+			return nil, nil, nil, err
 		}
 		if len(boxes) == 0 {
 			continue
 		}
-		faces, err := a.addLandmarks(ctx, v, boxes)
+		m, err := a.fitMesh(ctx, v.full, cropOfBox(largestFirst(boxes)[0].scaled(v.scale).box()))
 		if err != nil {
-			return nil, err
+			return nil, nil, nil, err
 		}
-		upright, err := a.eyesOpenProbability(ctx, v.full, &faces[0])
-		if err != nil {
-			return nil, err
+		score := m.Presence
+		if turn == 0 {
+			score += headStart
 		}
-		if upright >= surelyUpright && best == nil {
-			return faces, nil
+		if score > highest {
+			best, found, largest, highest = v, boxes, m, score
 		}
-		s, err := a.embeddingStrength(ctx, p, &faces[0])
-		if err != nil {
-			return nil, err
-		}
-		if s *= faces[0].Score; best == nil || s > clearlyStronger*bestStrength {
-			best, bestStrength = faces, s
+		if m.Presence >= surelyUpright {
+			break
 		}
 	}
-	if best != nil {
-		return best, nil
-	}
-	v := newRotatedView(p, quarters)
-	boxes, err := a.detectInTiles(ctx, v)
-	if err != nil {
-		return nil, err
-	}
-	return a.addLandmarks(ctx, v, boxes)
+	return best, found, largest, nil
 }
 
-// addLandmarks locates the landmarks in each box and returns the faces, largest first.
-func (a *Analyser) addLandmarks(ctx context.Context, v *rotatedView, boxes []scoredBox) ([]Face, error) {
-	faces := make([]Face, 0, len(boxes))
-	for _, b := range boxes {
-		f, err := a.locateLandmarks(ctx, v, b)
-		if err != nil {
-			return nil, err
-		}
-		faces = append(faces, f)
-	}
-	sort.SliceStable(faces, func(i, j int) bool { return faces[i].box.W*faces[i].box.H > faces[j].box.W*faces[j].box.H })
-	return faces, nil
+func largestFirst(boxes []scoredBox) []scoredBox {
+	slices.SortStableFunc(boxes, func(x, y scoredBox) int { return cmp.Compare(y.area(), x.area()) })
+	return boxes
 }
 
 // rotatedView is a picture rotated by quarter turns, with a downscaled copy for the detector.
@@ -195,6 +208,12 @@ type scoredBox struct {
 }
 
 func (s scoredBox) area() float64 { return max(0, s.x2-s.x1) * max(0, s.y2-s.y1) }
+
+func (s scoredBox) box() Box { return Box{s.x1, s.y1, s.x2 - s.x1, s.y2 - s.y1} }
+
+func (s scoredBox) scaled(k float64) scoredBox {
+	return scoredBox{s.x1 * k, s.y1 * k, s.x2 * k, s.y2 * k, s.score}
+}
 
 func intersectionOverUnion(a, b scoredBox) float64 {
 	w := min(a.x2, b.x2) - max(a.x1, b.x1)
@@ -308,5 +327,5 @@ func (a *Analyser) detectInTiles(ctx context.Context, v *rotatedView) ([]scoredB
 			all = append(all, scoredBox{b.x1 + x, b.y1 + y, b.x2 + x, b.y2 + y, b.score})
 		}
 	}
-	return suppressNonMaxima(all), nil
+	return largestFirst(suppressNonMaxima(all)), nil
 }

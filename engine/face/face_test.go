@@ -94,7 +94,7 @@ func TestSamples(t *testing.T) {
 		if n := len(templates[name].Vector); n != 320 {
 			t.Errorf("%s: %d dimensions", name, n)
 		}
-		q, err := a.MeasureQuality(ctx, p, f)
+		q, err := face.MeasureQuality(p, f)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,6 +112,7 @@ func TestSimilaritiesOfEachPack(t *testing.T) {
 	similarities := map[string][]float64{
 		"gatehouse-default-1": {.7577, .7809, .7531, -.1004, .0242, .0691},
 		"gatehouse-default-2": {.7394, .7759, .7237, .0238, .1929, .1263},
+		"gatehouse-default-3": {.7703, .7949, .73, .0494, .2040, .13},
 	}
 	for _, p := range enginetest.Packs(t) {
 		e, err := enginetest.Shared(t).WithPack(p)

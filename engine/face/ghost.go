@@ -134,11 +134,11 @@ func (a *Analyser) redetectEnlarged(ctx context.Context, v *rotatedView, c score
 	if _, err := f.Align(light); err != nil { // f caches the result
 		return nil, nil // degenerate landmarks: not a face
 	}
-	for i, p := range f.points {
-		f.points[i] = Point{x + p[0]*k, y + p[1]*k}
+	for i, p := range f.fivePoints {
+		f.fivePoints[i] = Point{x + p[0]*k, y + p[1]*k}
 	}
-	f.quarterTurns, f.fivePoints, f.box = v.turn, fivePoints(&f.points), Box{x + f.box.X*k, y + f.box.Y*k, f.box.W * k, f.box.H * k}
-	a.mapToOriginal(v, f)
+	f.quarterTurns, f.mesh, f.box = v.turn, nil, Box{x + f.box.X*k, y + f.box.Y*k, f.box.W * k, f.box.H * k}
+	f.mapToOriginal(v)
 	return f, nil
 }
 
@@ -150,8 +150,8 @@ func (a *Analyser) detectCentralFace(ctx context.Context, closeUp *picture.Pictu
 		return nil, err
 	}
 	for _, b := range boxes {
-		if (Box{b.x1, b.y1, b.x2 - b.x1, b.y2 - b.y1}).Contains(Point{closeUpSide / 2, closeUpSide / 2}) {
-			f, err := a.locateLandmarks(ctx, v, b)
+		if b.box().Contains(Point{closeUpSide / 2, closeUpSide / 2}) {
+			f, err := a.locateLandmarks(ctx, v, b, nil)
 			return &f, err
 		}
 	}

@@ -13,55 +13,43 @@ import (
 // at 45°, this raises the 5th percentile of the cosine to the upright template from .30 to .96.
 const maxRoll = 10 * math.Pi / 180
 
-// locateLandmarks finds the landmarks in box b, which is given in v.small's pixels.
-func (a *Analyser) locateLandmarks(ctx context.Context, v *rotatedView, b scoredBox) (Face, error) {
-	f := Face{Score: b.score, quarterTurns: v.turn}
-	full := scoredBox{b.x1 * v.scale, b.y1 * v.scale, b.x2 * v.scale, b.y2 * v.scale, b.score}
-	f.box = Box{full.x1, full.y1, full.x2 - full.x1, full.y2 - full.y1}
-	var err error
-	if f.points, err = a.runLandmarkModel(ctx, v, full, picture.Identity()); err != nil {
-		return f, err
-	}
-	f.fivePoints = fivePoints(&f.points)
-	if angle := f.roll(); math.Abs(angle) > maxRoll {
-		if err := a.straighten(ctx, v, &f, b, angle); err != nil {
+// locateLandmarks finds the mesh and the landmarks in box b, which is given in v.small's pixels. known is the
+// box's mesh, or nil.
+func (a *Analyser) locateLandmarks(ctx context.Context, v *rotatedView, b scoredBox, known *Mesh) (f Face, err error) {
+	f = Face{Score: b.score, quarterTurns: v.turn, box: b.scaled(v.scale).box(), mesh: known, alignment: a.alignment}
+	if known == nil {
+		if f.mesh, err = a.fitMesh(ctx, v.full, cropOfBox(f.box)); err != nil {
 			return f, err
 		}
 	}
-	a.mapToOriginal(v, &f)
-	return f, nil
-}
-
-// roll returns the clockwise angle of the eye line.
-func (f *Face) roll() float64 {
-	return math.Atan2(f.fivePoints[1][1]-f.fivePoints[0][1], f.fivePoints[1][0]-f.fivePoints[0][0])
-}
-
-// straighten repeats detection and landmark location with the picture rotated about the box's centre. If the
-// detector then finds nothing, the original points are kept.
-func (a *Analyser) straighten(ctx context.Context, v *rotatedView, f *Face, b scoredBox, angle float64) error {
-	cx, cy := (b.x1+b.x2)/2, (b.y1+b.y2)/2
-	boxes, err := a.detectBoxes(ctx, v, picture.Rotation(angle, cx, cy), v.small.Width, v.small.Height)
-	if err != nil {
-		return err
+	if f.fivePoints = f.mesh.fivePoints(); a.landmarks != nil {
+		f.fivePoints, err = a.locateBy68(ctx, v, b)
 	}
+	f.mapToOriginal(v)
+	return f, err
+}
+
+// locateBy68 finds the five points with a pack's 68-point model. Stored templates depend on every step of it. If the face is
+// rolled, it repeats the detection with the picture rotated about the box's centre.
+func (a *Analyser) locateBy68(ctx context.Context, v *rotatedView, b scoredBox) ([5]Point, error) {
+	five, err := a.runLandmarkModel(ctx, v, b.scaled(v.scale), picture.Identity())
+	angle := math.Atan2(five[1][1]-five[0][1], five[1][0]-five[0][0])
+	if err != nil || math.Abs(angle) <= maxRoll {
+		return five, err
+	}
+	c := b.centre()
+	boxes, err := a.detectBoxes(ctx, v, picture.Rotation(angle, c[0], c[1]), v.small.Width, v.small.Height)
 	for _, r := range boxes { // the best first
-		if r.x1 < cx && cx < r.x2 && r.y1 < cy && cy < r.y2 {
-			turned := picture.Rotation(angle, cx*v.scale, cy*v.scale)
-			if f.points, err = a.runLandmarkModel(ctx, v,
-				scoredBox{r.x1 * v.scale, r.y1 * v.scale, r.x2 * v.scale, r.y2 * v.scale, r.score}, turned); err != nil {
-				return err
-			}
-			f.fivePoints = fivePoints(&f.points)
-			return nil
+		if r.box().Contains(c) {
+			return a.runLandmarkModel(ctx, v, r.scaled(v.scale), picture.Rotation(angle, c[0]*v.scale, c[1]*v.scale))
 		}
 	}
-	return nil
+	return five, err
 }
 
 // runLandmarkModel runs the 68-point landmark model on a box of a rotated picture. m maps that picture's
 // pixels to v.full's.
-func (a *Analyser) runLandmarkModel(ctx context.Context, v *rotatedView, b scoredBox, m picture.Transform) ([68]Point, error) {
+func (a *Analyser) runLandmarkModel(ctx context.Context, v *rotatedView, b scoredBox, m picture.Transform) ([5]Point, error) {
 	var pts [68]Point
 	t := a.landmarks.Target
 	w, h := b.x2-b.x1, b.y2-b.y1
@@ -76,7 +64,7 @@ func (a *Analyser) runLandmarkModel(ctx context.Context, v *rotatedView, b score
 		}
 		return nil
 	})
-	return pts, err
+	return fivePoints(&pts), err
 }
 
 // fivePoints reduces the 68 landmarks to five: the eyes as means of their lid points, the nose tip, and the
@@ -94,7 +82,7 @@ func fivePoints(p *[68]Point) [5]Point {
 }
 
 // mapToOriginal sets f.Landmarks and f.Box, in the original's pixels.
-func (a *Analyser) mapToOriginal(v *rotatedView, f *Face) {
+func (f *Face) mapToOriginal(v *rotatedView) {
 	for i, p := range f.fivePoints {
 		f.Landmarks[i] = v.toOriginal(p)
 	}

@@ -70,6 +70,15 @@ func (a *Analyser) AssessLiveness(ctx context.Context, p *picture.Picture, f *Fa
 	return l, nil
 }
 
+// With returns the result for a face that has this defect, unless the defect is "". The models take a grey picture for a print,
+// and a dog for a live person.
+func (l Liveness) With(d Defect) Liveness {
+	if d != "" {
+		l.Verdict, l.Defect = NotAssessable, d
+	}
+	return l
+}
+
 // livenessCrops returns a model's input crops for a width × height picture: the face with its surroundings,
 // shrunk and shifted to fit the picture.
 func livenessCrops(n *onnx.Network, box Box, width, height float64) []picture.Transform {

@@ -1,11 +1,8 @@
 package face
 
 import (
-	"context"
-	"fmt"
 	"math"
 
-	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 )
 
@@ -16,8 +13,7 @@ type Measurement struct {
 	Passed bool    `json:"passed"`
 }
 
-// Quality holds a face's measurements, named as in ISO/IEC 29794-5. Occlusion is missing because the pack has
-// no model for it.
+// Quality holds a face's measurements, named as in ISO/IEC 29794-5. Visibility covers occlusion.
 type Quality map[string]Measurement
 
 // Names and ranges of the measures.
@@ -32,14 +28,13 @@ const (
 	IlluminationRange = "illumination_uniformity" // histogram intersection of the two halves, 0..1
 	UnderExposure     = "under_exposure"          // fraction of pixels below 25
 	OverExposure      = "over_exposure"           // fraction of pixels above 247
-	EyesOpen          = "eyes_open"               // probability for the less open eye
+	EyesOpen          = "eyes_open"               // opening of the less open eye, from 0 to 1
 
 	// MinEyeDistance is the eye distance below which callers reject a face, and passEyeDistance is the
 	// minimum to pass. On LFW, TAR at FMR 1e-3 falls from .995 to .983 at 18 px, and to .838 at 9 px.
 	MinEyeDistance  = 16
 	passEyeDistance = 24
-	// These limits are ours, not the standard's. Pitch has more tolerance, because the pose model
-	// underestimates it by 5–15° on frontal faces.
+	// These limits are ours, not the standard's. Pitch has more tolerance, because people hold a phone below the face.
 	maxYaw, maxPitch, maxRollDegrees = 25, 30, 25
 	// Over 99 % of LFW's 7,701 aligned crops are within these limits. The worst value, worst percentile and
 	// median there are: sharpness 11, 41, 185; uniformity .13, .31, .69; under-exposure .50, .36, .04;
@@ -52,6 +47,8 @@ const (
 
 	minHeadSize = 0.1
 	minEyesOpen = 0.5
+	// openLids is the gap between the lids, in widths of the eye, that counts as fully open. 1 % of FairFace is below half of it.
+	openLids = 0.25
 )
 
 // QualityNames returns the names of the measurements, in display order.
@@ -60,7 +57,7 @@ func QualityNames() []string {
 }
 
 // MeasureQuality measures the capture quality of a face.
-func (a *Analyser) MeasureQuality(ctx context.Context, p *picture.Picture, f *Face) (Quality, error) {
+func MeasureQuality(p *picture.Picture, f *Face) (Quality, error) {
 	aligned, err := f.Align(p)
 	if err != nil {
 		return nil, err
@@ -81,71 +78,13 @@ func (a *Analyser) MeasureQuality(ctx context.Context, p *picture.Picture, f *Fa
 	under, over := exposureFractions(luma)
 	q[UnderExposure] = Measurement{under, "ratio", under <= maxUnder}
 	q[OverExposure] = Measurement{over, "ratio", over <= maxOver}
-	angles, err := a.poseAngles(ctx, upright, f)
-	if err != nil {
-		return nil, err
-	}
-	for i, n := range []struct {
-		name  string
-		limit float64
-	}{{PoseYaw, maxYaw}, {PosePitch, maxPitch}, {PoseRoll, maxRollDegrees}} {
-		q[n.name] = Measurement{angles[i], "degrees", math.Abs(angles[i]) <= n.limit}
-	}
-	open, err := a.eyesOpenProbability(ctx, upright, f)
-	if err != nil {
-		return nil, err
-	}
+	yaw, pitch, roll := f.mesh.Angles()
+	q[PoseYaw] = Measurement{yaw, "degrees", math.Abs(yaw) <= maxYaw}
+	q[PosePitch] = Measurement{pitch, "degrees", math.Abs(pitch) <= maxPitch}
+	q[PoseRoll] = Measurement{roll, "degrees", math.Abs(roll) <= maxRollDegrees}
+	open := min(1, f.mesh.lidOpening()/openLids)
 	q[EyesOpen] = Measurement{open, "probability", open >= minEyesOpen}
 	return q, nil
-}
-
-// poseAngles returns yaw, pitch and roll, from a Hopenet head with 66 bins of 3° starting at -99°.
-func (a *Analyser) poseAngles(ctx context.Context, p *picture.Picture, f *Face) ([3]float64, error) {
-	var angles [3]float64
-	// Grow the box by a quarter on each side, and clip it to the picture.
-	x1, y1 := math.Trunc(max(0, f.box.X-f.box.W/4)), math.Trunc(max(0, f.box.Y-f.box.H/4))
-	x2 := math.Trunc(min(float64(p.Width), f.box.X+f.box.W*5/4))
-	y2 := math.Trunc(min(float64(p.Height), f.box.Y+f.box.H*5/4))
-	t := a.pose.Target
-	crop := picture.Crop(x1, y1, max(1, x2-x1), max(1, y2-y1), t.Width, t.Height)
-	err := a.pose.Feed(ctx, t, 1, func(_ int, dst []float32) { p.Warp(dst, &t, crop, picture.Replicate) }, func(out []onnx.Output) error {
-		for i := range angles {
-			if len(out[i].Data) != 66 {
-				return fmt.Errorf("%s: %w: %d bins", a.pose.Model.Name, ErrUnsuitable, len(out[i].Data))
-			}
-			angles[i] = -99
-			for bin, s := range softmax(out[i].Data) {
-				angles[i] += 3 * float64(bin) * s
-			}
-		}
-		return nil
-	})
-	return angles, err
-}
-
-// eyesOpenProbability returns the lower of the two eyes' probabilities of being open.
-func (a *Analyser) eyesOpenProbability(ctx context.Context, p *picture.Picture, f *Face) (float64, error) {
-	least := 1.0
-	t := a.eyes.Target
-	for _, eye := range []struct{ at, outer, inner int }{{0, 36, 39}, {1, 42, 45}} {
-		c := f.fivePoints[eye.at]
-		side := 1.6 * (f.points[eye.inner][0] - f.points[eye.outer][0])
-		if side <= 0 {
-			return 0, nil // the eye is hidden behind the nose
-		}
-		crop := picture.Crop(c[0]-side/2, c[1]-side/2, side, side, t.Width, t.Height)
-		err := a.eyes.Feed(ctx, t, 1, func(_ int, dst []float32) { p.Warp(dst, &t, crop, picture.Black) }, func(out []onnx.Output) error {
-			if len(out[0].Data) != 2 {
-				return fmt.Errorf("%s: %w: %d classes", a.eyes.Model.Name, ErrUnsuitable, len(out[0].Data))
-			}
-			least = min(least, softmax(out[0].Data)[1])
-			return nil
-		})
-		if err != nil {
-			return 0, err
-		}
-	}
-	return least, nil
 }
 
 // illuminationUniformity returns the intersection of the luminance histograms of the left and right halves.

@@ -3,7 +3,6 @@ package face
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -28,13 +27,36 @@ type Template struct {
 	Strength []float32 `json:"strength"`
 }
 
-// Embed computes the template of a face.
+// Embed computes the template of a face, which another pack's analyser may have found in p. Error: ErrDegenerate.
 func (a *Analyser) Embed(ctx context.Context, p *picture.Picture, f *Face) (Template, error) {
+	f, err := a.findAgain(ctx, p, f)
+	if err != nil {
+		return Template{}, err
+	}
 	aligned, err := f.Align(p)
 	if err != nil {
 		return Template{}, err
 	}
-	return a.EmbedAligned(ctx, aligned)
+	return a.embed(ctx, func(t *picture.Target) (*picture.Picture, picture.Transform) {
+		if t.Height > alignedSize { // the aligned face has lost detail that this recogniser can use
+			m, _ := f.alignedToPicture(p)
+			return p, m
+		}
+		return aligned, picture.Identity()
+	})
+}
+
+// findAgain returns the face as this analyser locates it, since a template depends on the alignment. If it does not find
+// the face, the other's alignment is better than no template.
+func (a *Analyser) findAgain(ctx context.Context, p *picture.Picture, f *Face) (*Face, error) {
+	if f.alignment == a.alignment {
+		return f, nil
+	}
+	found, err := a.DetectRotated(ctx, p, f.quarterTurns)
+	if i := slices.IndexFunc(found, func(own Face) bool { return own.Box.Contains(f.Box.Centre()) }); i >= 0 {
+		return &found[i], nil
+	}
+	return f, err
 }
 
 // Align warps the face onto the reference points, giving an upright 112×112 picture. p is the picture in
@@ -43,20 +65,32 @@ func (f *Face) Align(p *picture.Picture) (*picture.Picture, error) {
 	if f.aligned != nil {
 		return f.aligned, nil
 	}
+	m, ok := f.alignedToPicture(p)
+	if !ok {
+		return nil, ErrDegenerate
+	}
+	f.aligned = p.Extract(alignedSize, alignedSize, m, picture.Black)
+	return f.aligned, nil
+}
+
+// alignedToPicture returns the map from the pixels of the aligned face to those of p, unless the landmarks are degenerate.
+func (f *Face) alignedToPicture(p *picture.Picture) (picture.Transform, bool) {
 	k := p.Reduction()
 	from := make([][2]float64, len(f.Landmarks))
 	for i, l := range f.Landmarks {
 		from[i] = [2]float64{l[0] / k, l[1] / k}
 	}
 	m, ok := picture.SimilarityTransform(from, arcFace)
-	if ok {
-		m, ok = m.Invert()
-	}
 	if !ok {
-		return nil, ErrDegenerate
+		return m, false
 	}
-	f.aligned = p.Extract(alignedSize, alignedSize, m, picture.Black)
-	return f.aligned, nil
+	return m.Invert()
+}
+
+// inputToAligned returns the map from a model's input to the aligned face, whose height fills the input.
+func inputToAligned(t *picture.Target) picture.Transform {
+	width := alignedSize * float64(t.Width) / float64(t.Height)
+	return picture.Crop((alignedSize-width)/2, 0, width, alignedSize, t.Width, t.Height)
 }
 
 // Dimension returns the length of a template, summed over all recognisers.
@@ -68,20 +102,27 @@ func (a *Analyser) Dimension() int {
 	return n
 }
 
-// EmbedAligned computes the template of an aligned face. The recognisers' unit vectors are weighted and
-// concatenated, so that the dot product of two such vectors is the weighted mean of their cosines. The pack's
-// normalisation, if it has one, comes last.
+// EmbedAligned computes the template of an aligned face.
 func (a *Analyser) EmbedAligned(ctx context.Context, aligned *picture.Picture) (Template, error) {
 	if err := checkAligned(aligned); err != nil {
 		return Template{}, err
 	}
+	return a.embed(ctx, func(*picture.Target) (*picture.Picture, picture.Transform) { return aligned, picture.Identity() })
+}
+
+// faceSource returns the picture from which an input is sampled, and the map from the aligned face to it.
+type faceSource func(*picture.Target) (*picture.Picture, picture.Transform)
+
+// embed weights and concatenates the recognisers' unit vectors, so that the dot product of two templates is the weighted
+// mean of their cosines. The pack's normalisation, if it has one, comes last.
+func (a *Analyser) embed(ctx context.Context, source faceSource) (Template, error) {
 	var total float64
 	for _, r := range a.recognisers {
 		total += r.Model.EffectiveWeight()
 	}
 	t := Template{Model: a.calibration.Match.EmbeddingID}
 	for _, r := range a.recognisers {
-		v, strength, err := runRecogniser(ctx, r, aligned)
+		v, strength, err := runRecogniser(ctx, r, source)
 		if err != nil {
 			return Template{}, err
 		}
@@ -105,16 +146,18 @@ func checkAligned(p *picture.Picture) error {
 }
 
 // runRecogniser returns one recogniser's unit vector, and the norm of its raw output for the unmirrored face.
-func runRecogniser(ctx context.Context, n *onnx.Network, aligned *picture.Picture) ([]float32, float32, error) {
+func runRecogniser(ctx context.Context, n *onnx.Network, source faceSource) ([]float32, float32, error) {
 	dim := n.Model.Dimensions
 	sum := make([]float32, dim)
 	var strength float32
-	views := []picture.Transform{picture.Identity(), picture.Affine(-1, 0, alignedSize-1, 0, 1, 0)}
+	p, m := source(&n.Target)
+	m = inputToAligned(&n.Target).Then(m)
+	views := []picture.Transform{m, picture.Affine(-1, 0, float64(n.Target.Width-1), 0, 1, 0).Then(m)}
 	if n.Model.Unmirrored {
 		views = views[:1]
 	}
 	for batch := range slices.Chunk(views, cmp.Or(n.Model.Input.Batch, len(views))) {
-		fill := func(i int, dst []float32) { aligned.Warp(dst, &n.Target, batch[i], picture.Replicate) }
+		fill := func(i int, dst []float32) { p.Warp(dst, &n.Target, batch[i], picture.Replicate) }
 		err := n.Feed(ctx, n.Target, len(batch), fill, func(out []onnx.Output) error {
 			v := out[0].Data
 			if len(v) != len(batch)*dim {
@@ -140,31 +183,6 @@ func runRecogniser(ctx context.Context, n *onnx.Network, aligned *picture.Pictur
 		sum[i] /= l
 	}
 	return sum, strength, nil
-}
-
-// embeddingStrength returns the product of the recognisers' raw output norms, which is small if the face is
-// not upright. It returns 0 if the face cannot be aligned.
-func (a *Analyser) embeddingStrength(ctx context.Context, p *picture.Picture, f *Face) (float64, error) {
-	aligned, err := f.Align(p)
-	if errors.Is(err, ErrDegenerate) {
-		return 0, nil
-	}
-	if err != nil {
-		return 0, err
-	}
-	product := 1.0
-	for _, n := range a.recognisers {
-		err = n.Feed(ctx, n.Target, 1, func(_ int, dst []float32) {
-			aligned.Warp(dst, &n.Target, picture.Identity(), picture.Replicate)
-		}, func(out []onnx.Output) error {
-			product *= float64(l2Norm(out[0].Data))
-			return nil
-		})
-		if err != nil {
-			return 0, err
-		}
-	}
-	return product, nil
 }
 
 func l2Norm(v []float32) float32 {

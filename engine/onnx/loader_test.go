@@ -189,7 +189,7 @@ func TestPackFitsTheGPU(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, n := range e.Networks() {
-			onCPU := slices.Contains([]pack.Task{pack.FaceEyes, pack.TextRecognise, pack.MRZRecognise}, n.Model.Task)
+			onCPU := slices.Contains([]pack.Task{pack.TextRecognise, pack.MRZRecognise}, n.Model.Task)
 			if shapes := n.GPUShapes("gpu:0"); onCPU != (len(shapes) == 0) {
 				t.Errorf("%d MiB: %s has the shapes %v", size>>20, n.Model.Name, shapes)
 			}
@@ -242,7 +242,7 @@ func (second) Name() string { return "gpu:1" }
 func TestFailingGPUDoesNotReplaceAWorkingOne(t *testing.T) {
 	rt, d := withGPU(t, plainGPU)
 	p := enginetest.Pack(t)
-	n := rt.NewNetwork(p, p.Find(pack.FaceLandmarks)[0])
+	n := rt.NewNetwork(p, p.Find(pack.FaceVisibility)[0])
 	defer n.Close()
 	if err := n.Warm(); err != nil {
 		t.Fatal(err)

@@ -14,13 +14,13 @@ import (
 
 func TestFeedRefusesAnotherBatch(t *testing.T) {
 	p := enginetest.Pack(t)
-	m := *p.Find(pack.FaceEyes)[0]
+	m := *p.Find(pack.FaceVisibility)[0]
 	m.Input.Batch = 1 // as in third-party packs
 	n := open(t, 1).NewNetwork(p, &m)
 	t.Cleanup(func() { _ = n.Close() })
 	for _, count := range []int{0, 2} {
 		err := n.Feed(t.Context(), n.Target, count, func(int, []float32) { t.Error("it was fed") }, ignore)
-		if !errors.Is(err, onnx.ErrModel) || !strings.Contains(err.Error(), "face.eyes") {
+		if !errors.Is(err, onnx.ErrModel) || !strings.Contains(err.Error(), "face.visibility") {
 			t.Errorf("%d pictures: %v", count, err)
 		}
 	}

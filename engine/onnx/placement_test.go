@@ -114,7 +114,7 @@ func (n *scriptedNetwork) Run(shape []int64, data []float32) (out []onnx.Output,
 func warmLandmarks(t *testing.T, fp32, fp16 behaviour, change func(*onnx.Config)) (*onnx.Runtime, *onnx.Network, *scriptedGPU) {
 	t.Helper()
 	p := enginetest.Pack(t)
-	m := p.Find(pack.FaceLandmarks)[0]
+	m := p.Find(pack.FaceVisibility)[0]
 	g := &scriptedGPU{t: t, model: p.Bytes(m), fp32: fp32, fp16: fp16, open: map[*scriptedNetwork]bool{},
 		cpu: session(t, open(t, 1), p.Bytes(m), m.Input.Name, m.Outputs...)}
 	photo, err := picture.Decode(t.Context(), enginetest.Asset(t, "samples/obama2.jpg"), picture.DefaultLimits())
@@ -215,9 +215,9 @@ func TestPlacementsHoldTheMeasurements(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("%s %s %s %v %v %d %.4f %t", p.Model, p.Device, p.Precision, p.Single, p.PerPicture, p.Batch, p.Agreement, p.Placed))
 	}
 	if want := []string{
-		"face.landmarks cpu fp32 10ms 10ms 1 1.0000 false",
-		"face.landmarks gpu:0 fp32 4ms 2ms 32 1.0000 false",
-		"face.landmarks gpu:0 fp16 3ms 1ms 32 1.0000 true",
+		"face.visibility cpu fp32 10ms 10ms 1 1.0000 false",
+		"face.visibility gpu:0 fp32 4ms 2ms 32 1.0000 false",
+		"face.visibility gpu:0 fp16 3ms 1ms 32 1.0000 true",
 	}; !slices.Equal(rows, want) {
 		t.Errorf("got %q, want %q", rows, want)
 	}
@@ -225,11 +225,11 @@ func TestPlacementsHoldTheMeasurements(t *testing.T) {
 
 func TestGPUThatIsWrongAtTheStartGetsNoWork(t *testing.T) {
 	wrong := millis(1, 1)
-	wrong.scale = 0.05
+	wrong.scale = 0.1
 	rt, n, g := warmLandmarks(t, wrong, millis(1, 1), nil)
 	feedGrey(t, n)
 	fp32, fp16 := g.loaded()
-	if d := rt.Devices()[0]; fp32+fp16 != 0 || d.Pictures != 0 || !strings.Contains(d.Problem, "face.landmarks on gpu:0") {
+	if d := rt.Devices()[0]; fp32+fp16 != 0 || d.Pictures != 0 || !strings.Contains(d.Problem, "face.visibility on gpu:0") {
 		t.Errorf("%d networks, %+v", fp32+fp16, d)
 	}
 	if rows := rt.Placements(); placedOn(rt) != "cpu fp32" || !rows[1].Wrong {

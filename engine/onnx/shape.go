@@ -20,7 +20,7 @@ const (
 	// would double its time.
 	largePicture = 1 << 20
 	// maxBatchBytes bounds the input of a batch of several pictures, and with it the network's memory.
-	maxBatchBytes = 16 << 20
+	maxBatchBytes = 12 << 20
 )
 
 // Shape is the shape of an input tensor. Its first dimension is the batch.

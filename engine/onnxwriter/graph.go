@@ -25,7 +25,9 @@ type Type int
 
 const (
 	Float32 Type = 1
+	Uint8   Type = 2
 	Int64   Type = 7
+	Float16 Type = 10
 )
 
 // Attr is one attribute of a node. Value is an int64, a float32, a string or
@@ -92,6 +94,13 @@ func (g *Graph) AddNode(op string, inputs, outputs []string, attrs ...Attr) {
 func (g *Graph) AddFloats(name string, dims []int64, v []float32) {
 	g.tensors = append(g.tensors, tensor{name: name, dims: dims, floats: v, typ: Float32})
 	g.checkSize(name, dims, len(v))
+}
+
+// AddHalves is like AddFloats, but stores the values as float16. The runtime widens them when it loads the model.
+func (g *Graph) AddHalves(name string, dims []int64, v []float32) {
+	g.tensors = append(g.tensors, tensor{name: name + "/half", dims: dims, floats: v, typ: Float16})
+	g.checkSize(name, dims, len(v))
+	g.AddNode("Cast", []string{name + "/half"}, []string{name}, Attr{Name: "to", Value: int64(Float32)})
 }
 
 // AddInts adds a constant int64 tensor.

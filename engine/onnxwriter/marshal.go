@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+
+	"github.com/x448/float16"
 )
 
 // maxModelSize is protobuf's size limit. A larger model needs external data, which packs do not support.
@@ -99,7 +101,11 @@ func (t tensor) marshal(m *protoMessage) {
 	m.writeString(8, t.name)
 	raw := make([]byte, 0, 4*len(t.floats)+8*len(t.ints))
 	for _, f := range t.floats {
-		raw = binary.LittleEndian.AppendUint32(raw, math.Float32bits(f))
+		if t.typ == Float16 {
+			raw = binary.LittleEndian.AppendUint16(raw, float16.Fromfloat32(f).Bits())
+		} else {
+			raw = binary.LittleEndian.AppendUint32(raw, math.Float32bits(f))
+		}
 	}
 	for _, i := range t.ints {
 		raw = binary.LittleEndian.AppendUint64(raw, uint64(i))

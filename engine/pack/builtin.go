@@ -2,10 +2,14 @@ package pack
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 )
+
+// BuiltinFile is the name of the program's embedded pack file.
+const BuiltinFile = "default.pack"
 
 // EarlierManifests matches the manifests of the earlier packs in the program's embedded pack file.
 const EarlierManifests = "pack-*.json"
@@ -36,4 +40,28 @@ func OpenBuiltin(b []byte) ([]*Pack, error) {
 		packs = append(packs, p)
 	}
 	return packs, nil
+}
+
+// Complete returns the pack with the built-in mesh and visibility models, if it lacks its own. Packs of earlier releases do,
+// and the selfie checks and the challenge need them. The templates stay the same.
+func (p *Pack) Complete(builtin func() (*Pack, error)) (*Pack, error) {
+	for _, task := range []Task{FaceMesh, FaceVisibility} {
+		if len(p.Find(task)) > 0 {
+			continue
+		}
+		from, err := builtin()
+		if err != nil {
+			return nil, err
+		}
+		m, err := from.FindOne(task)
+		if err != nil {
+			return nil, err
+		}
+		q, lent := *p, *m
+		lent.File.Name, lent.Licence.File.Name = "builtin/"+m.File.Name, "builtin/"+m.Licence.File.Name
+		q.Models, q.files = append(slices.Clip(p.Models), lent), maps.Clone(p.files)
+		q.files[lent.File.Name], q.files[lent.Licence.File.Name] = from.Bytes(m), from.LicenceText(m)
+		p = &q
+	}
+	return p, nil
 }

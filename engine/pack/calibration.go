@@ -30,6 +30,8 @@ type MatchCalibration struct {
 	Duplicate float64 `json:"threshold_duplicate"`
 	// Groups holds the FMR at the Match threshold by group and sex.
 	Groups []GroupRate `json:"groups,omitempty"`
+	// Kinds holds the same for each kind of picture, which Group names.
+	Kinds []GroupRate `json:"kinds,omitempty"`
 	// Search holds the rates of searches. If it is nil, searches use those of comparisons.
 	Search *SearchCalibration `json:"search,omitempty"`
 	// Frozen, if set, converts tenants' rates to thresholds instead of the other tables. It keeps a cluster's

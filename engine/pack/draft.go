@@ -28,6 +28,9 @@ func (p *Pack) WithMatch(m MatchCalibration) (*Pack, error) {
 	q.Models, q.Calibration.Match = slices.Clone(p.Models), m
 	if m.EmbeddingID == "" {
 		q.Calibration.Match.EmbeddingID = "own/" + q.RecogniserDigest()[:24]
+		if len(q.Find(FaceLandmarks)) == 0 { // the digest leaves out the alignment
+			q.Calibration.Match.EmbeddingID += "+mesh"
+		}
 	}
 	return q, q.Calibration.validate(q.Dimension())
 }

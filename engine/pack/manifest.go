@@ -11,20 +11,25 @@ const StarterID = "starter"
 
 // Task is a model's purpose. A pack has exactly one model for each task, except for FaceEmbed (one or more,
 // whose unit vectors are concatenated), FaceLiveness (one or more, whose probabilities are averaged) and
-// MRZRecognise (optional).
+// FaceLandmarks and MRZRecognise (optional). The program supplies FaceMesh and FaceVisibility to a pack that lacks them.
 type Task string
 
 const (
-	FaceDetect    Task = "face-detect"
+	FaceDetect Task = "face-detect"
+	FaceMesh   Task = "face-mesh"
+	// FaceVisibility gives the probabilities that an aligned face is an animal's, wears a mask, and wears dark glasses.
+	FaceVisibility Task = "face-visibility"
+	// FaceLandmarks is a 68-point model. If a pack has one, it aligns the faces instead of the mesh.
 	FaceLandmarks Task = "face-landmarks"
 	FaceEmbed     Task = "face-embed"
 	FaceLiveness  Task = "face-liveness"
-	FacePose      Task = "face-pose"
-	FaceEyes      Task = "face-eyes"
 	TextDetect    Task = "text-detect"
 	TextRecognise Task = "text-recognise"
 	MRZRecognise  Task = "zone-recognise"
 )
+
+// IsObsolete reports whether the mesh has replaced the task. Packs that were built before may have such models, which are not run.
+func (t Task) IsObsolete() bool { return t == "face-pose" || t == "face-eyes" }
 
 // Manifest is pack.json.
 type Manifest struct {

@@ -57,6 +57,13 @@ func (m *MatchCalibration) SearchThreshold(fpir float64, n int) (similarity floa
 	return similarity, t.isBeyond(similarity)
 }
 
+// DuplicateThreshold is like SearchThreshold, but never below the Match threshold. A small gallery would otherwise take two
+// people for one whom a comparison tells apart. It is not for a blocklist, where a miss costs more than a review.
+func (m *MatchCalibration) DuplicateThreshold(fpir float64, n int) (similarity float64, beyond bool) {
+	similarity, beyond = m.SearchThreshold(fpir, n)
+	return max(similarity, m.Match), beyond
+}
+
 func (m *MatchCalibration) searches() RateTable {
 	if m.Search != nil {
 		return m.Search.RateTable

@@ -182,14 +182,14 @@ func (m *Manifest) validate() error {
 	if m.Calibration.Name == "" {
 		return fmt.Errorf("the pack %w", ErrCalibration)
 	}
-	one := map[Task]bool{FaceDetect: true, FaceLandmarks: true, FacePose: true, FaceEyes: true, TextDetect: true, TextRecognise: true, MRZRecognise: true}
+	one := map[Task]bool{FaceDetect: true, FaceMesh: true, FaceVisibility: true, FaceLandmarks: true, TextDetect: true, TextRecognise: true, MRZRecognise: true}
 	seen := map[Task]bool{}
 	for i := range m.Models {
 		mod := &m.Models[i]
 		if err := mod.validate(); err != nil {
 			return fmt.Errorf("%s: %w", mod.File.Name, err)
 		}
-		if !one[mod.Task] && mod.Task != FaceEmbed && mod.Task != FaceLiveness {
+		if !one[mod.Task] && mod.Task != FaceEmbed && mod.Task != FaceLiveness && !mod.Task.IsObsolete() {
 			return fmt.Errorf("%s: %w: unknown task %q", mod.File.Name, ErrFormat, mod.Task)
 		}
 		if one[mod.Task] && seen[mod.Task] {

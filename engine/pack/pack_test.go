@@ -172,7 +172,7 @@ func TestOpen(t *testing.T) {
 			if m, err := p.FindOne(pack.FaceDetect); err != nil || m.File.Name != "sub/detect.onnx" {
 				t.Errorf("the detector is %+v, %v", m, err)
 			}
-			if _, err := p.FindOne(pack.FaceEyes); !errors.Is(err, pack.ErrMissing) || !strings.Contains(err.Error(), string(pack.FaceEyes)) {
+			if _, err := p.FindOne(pack.FaceMesh); !errors.Is(err, pack.ErrMissing) || !strings.Contains(err.Error(), string(pack.FaceMesh)) {
 				t.Errorf("a task without a model: %v", err)
 			}
 		})

@@ -82,6 +82,11 @@ func Outcomes() []Outcome {
 		{"liveness.not_assessed", Selfie, "retake: nothing around the face", 46},
 		{"liveness.doubtful", Selfie, "retake: perhaps no live person", 47},
 
+		{"selfie.not_human", Selfie, "retake: no human face", 48},
+		{"selfie.grey", Selfie, "retake: it is not in colour", 49},
+		{"selfie.mask", Selfie, "retake: a mask", 50},
+		{"selfie.dark_glasses", Selfie, "retake: dark glasses", 51},
+		{"selfie.turned", Selfie, "retake: the head is turned away", 52},
 		{"picture_empty", Any, "retake: the file is empty", 60},
 		{"picture_format", Any, "retake: not a picture", 61},
 		{"picture_too_large", Any, "retake: too large", 62},

@@ -177,9 +177,9 @@ func (s *Service) Embed(ctx context.Context, c access.Caller, data []byte) (firs
 		}
 		return first, second, err
 	}
-	aligned, err := active.alignLargestFace(ctx, data)
+	p, f, err := active.findLargestFace(ctx, data)
 	if err == nil {
-		first, err = active.engine.Faces.EmbedAligned(ctx, aligned)
+		first, err = active.engine.Faces.Embed(ctx, p, f)
 	}
 	if errors.Is(err, face.ErrDegenerate) {
 		err = problem.New(problem.NotAPicture, "the face is not distinctive enough to be compared").WithField(faceField)
@@ -187,7 +187,7 @@ func (s *Service) Embed(ctx context.Context, c access.Caller, data []byte) (firs
 	if err != nil || !hasOther {
 		return first, second, err
 	}
-	if second, err = measurement.EmbedSecond(ctx, set.Other.Engine, aligned); err != nil && ctx.Err() == nil {
+	if second, err = measurement.EmbedSecond(ctx, set.Other.Engine, p, f); err != nil && ctx.Err() == nil {
 		s.store.Log.Warn("a face's second template could not be computed", "pack", set.Other.Ref.Name, "error", err)
 	}
 	return first, second, ctx.Err()
@@ -196,20 +196,20 @@ func (s *Service) Embed(ctx context.Context, c access.Caller, data []byte) (firs
 // faceField is the request field of a picture to embed.
 const faceField = "face"
 
-func (s *analyser) alignLargestFace(ctx context.Context, data []byte) (*picture.Picture, error) {
+func (s *analyser) findLargestFace(ctx context.Context, data []byte) (*picture.Picture, *face.Face, error) {
 	p, err := s.decode(ctx, data, faceField)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	found, err := s.engine.Faces.Detect(ctx, p)
 	switch {
 	case err != nil:
-		return nil, err
+		return nil, nil, err
 	case len(found) == 0:
-		return nil, noFaceError(faceField)
+		return nil, nil, noFaceError(faceField)
 	case found[0].EyeDistance() < face.MinEyeDistance:
-		return nil, problem.New(problem.NotAPicture, "the face is too small: %.0f pixels between the eyes", found[0].EyeDistance()).
+		return nil, nil, problem.New(problem.NotAPicture, "the face is too small: %.0f pixels between the eyes", found[0].EyeDistance()).
 			WithField(faceField).WithLimit(strconv.Itoa(face.MinEyeDistance) + " pixels")
 	}
-	return found[0].Align(p)
+	return p, &found[0], nil
 }

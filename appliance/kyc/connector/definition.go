@@ -24,7 +24,7 @@ const defaultTimeout, maxTimeout = 5, 30
 type Definition struct {
 	Name string `json:"name"`
 	URL  string `json:"url"`
-	// Send names the fields that the service receives; see Fields.
+	// Send names the fields and pictures that the service receives; see Sendable.
 	Send []string `json:"send"`
 	// TimeoutSeconds limits each try; 0 means defaultTimeout.
 	TimeoutSeconds int `json:"timeout_seconds"`
@@ -55,7 +55,7 @@ func (d Definition) Encode() *command.Connector {
 // DescribeValues says what a list of connectors may hold, for the manual.
 func DescribeValues() string {
 	return fmt.Sprintf("at most %d, each with `name`, `url`, `timeout_seconds` (1 to %d, or 0 for the default of %d) and `send`: some of `%s`",
-		state.MaxConnectors, maxTimeout, defaultTimeout, strings.Join(Fields(), "`, `"))
+		state.MaxConnectors, maxTimeout, defaultTimeout, strings.Join(Sendable(), "`, `"))
 }
 
 // nameRule explains ruleset.IsConnectorName. It takes the name and its maximum length.
@@ -81,12 +81,12 @@ func Check(d *strictyaml.Document, all []Definition, address func(string) error)
 			d.AddMistake(at+"timeout_seconds", "timeout_seconds must be 1 to %d", maxTimeout)
 		}
 		if len(c.Send) == 0 {
-			d.AddMistake(at+"send", "send must name the fields that the service receives: some of %s", strings.Join(Fields(), ", "))
+			d.AddMistake(at+"send", "send must name the fields or pictures that the service receives: some of %s", strings.Join(Sendable(), ", "))
 		}
 		for n, field := range c.Send {
-			if !slices.Contains(Fields(), field) || slices.Contains(c.Send[:n], field) {
-				d.AddMistake(fmt.Sprintf("%ssend/%d", at, n), "send must be some of %s, each once%s", strings.Join(Fields(), ", "),
-					strictyaml.DidYouMean(field, Fields()))
+			if !slices.Contains(Sendable(), field) || slices.Contains(c.Send[:n], field) {
+				d.AddMistake(fmt.Sprintf("%ssend/%d", at, n), "send must be some of %s, each once%s", strings.Join(Sendable(), ", "),
+					strictyaml.DidYouMean(field, Sendable()))
 			}
 		}
 	}

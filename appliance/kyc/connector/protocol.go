@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -52,7 +53,9 @@ func specimen() Person {
 func (p Person) only(fields []string) Person {
 	some := Person{}
 	for _, name := range fields {
-		some[name] = p[name]
+		if slices.Contains(Fields(), name) {
+			some[name] = p[name]
+		}
 	}
 	return some
 }
@@ -65,6 +68,9 @@ type request struct {
 	Session   string `json:"session,omitempty"`
 	Test      bool   `json:"test"`
 	Person    Person `json:"person"`
+	// Kind is the kind of session. It and Pictures are only sent to a connector that receives pictures.
+	Kind     string        `json:"kind,omitempty"`
+	Pictures []sentPicture `json:"pictures,omitempty"`
 }
 
 // requestType distinguishes a request from webhook events, which are signed the same way.

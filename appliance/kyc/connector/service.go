@@ -1,4 +1,4 @@
-// Package connector asks services inside the bank, such as a registry or a credit file, about a document's holder,
+// Package connector asks services inside the bank, such as a registry or a certified liveness check, about a customer,
 // and turns each answer into a signal.
 //
 // A signal must pass only if the service has said so: whatever else happens makes it unavailable. Connectors are
@@ -51,7 +51,8 @@ type Config struct {
 // Service asks connectors and manages their secrets. It is safe for concurrent use.
 type Service struct {
 	Config
-	health healthLog
+	health       healthLog
+	withPictures sync.Map // by tenant; see admit
 }
 
 // New returns a Service.
@@ -60,14 +61,26 @@ func New(c Config) *Service {
 	return &Service{Config: c, health: healthLog{streaks: map[connectorKey]Streak{}}}
 }
 
-// Ask asks all connectors at once about the holder of a session's document, and returns a signal for each. who is
-// nil if no name was read. An error means that this node cannot ask now; it is never the fault of a service.
-func (s *Service) Ask(ctx context.Context, c access.Caller, session *command.Session, all []Definition, who Person) ([]engine.Signal, error) {
+// Ask asks all connectors at once about a session, and returns a signal for each. who is nil if no name was read. An error
+// means that this node cannot ask now; it is never the fault of a service.
+func (s *Service) Ask(ctx context.Context, c access.Caller, session *command.Session, all []Definition, who Person,
+	from PictureSource) ([]engine.Signal, error) {
+	var pictures []sentPicture
+	if slices.ContainsFunc(all, Definition.ReceivesPictures) && c.Test != state.LoadTestTenant {
+		leave, err := s.admit(ctx, c.Tenant)
+		if err != nil {
+			return nil, err
+		}
+		defer leave()
+		if pictures, err = encodePictures(ctx, all, from); err != nil {
+			return nil, err
+		}
+	}
 	signals, errs := make([]engine.Signal, len(all)), make([]error, len(all))
 	var asking sync.WaitGroup
 	for i, d := range all {
 		asking.Go(func() {
-			signals[i], errs[i] = s.askOne(ctx, c, session, d, who)
+			signals[i], errs[i] = s.askOne(ctx, c, session, d, who, pictures)
 			signals[i].Name = ruleset.ConnectorPrefix + d.Name
 		})
 	}
@@ -80,15 +93,19 @@ func unavailable(note string) engine.Signal {
 }
 
 // askOne records the disclosure in the audit log, and only then asks the service.
-func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.Session, d Definition, who Person) (engine.Signal, error) {
+func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.Session, d Definition, who Person,
+	pictures []sentPicture) (engine.Signal, error) {
+	r := newRequest(c, d, session, who, pictures)
 	secrets, err := s.secrets(c.Tenant, d.Name)
 	switch {
 	case err != nil:
 		return engine.Signal{}, err
-	case who == nil:
+	case who == nil && !d.ReceivesPictures():
 		return unavailable(ruleset.NoName), nil
 	case c.Test == state.LoadTestTenant:
 		return unavailable("a load test asks no connector"), nil
+	case d.ReceivesPictures() && len(r.Pictures) == 0:
+		return unavailable("the session has none of the pictures that the connector receives"), nil
 	case s.IsCopy():
 		return unavailable("a copy from a trial restore asks no connector"), nil
 	case len(secrets) == 0:
@@ -97,11 +114,10 @@ func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.
 		return unavailable(err.Error()), nil
 	}
 	e := proposal.Event(c, audit.ConnectorQuery, "session", session.Id)
-	e.Facts = map[string]string{"connector": d.Name, "host": d.Host(), "fields": strings.Join(d.Send, " ")}
+	e.Facts = map[string]string{"connector": d.Name, "host": d.Host(), "fields": strings.Join(r.names(d), " ")}
 	if err := s.Store.AuditAccess(ctx, c, session.Subject, e); err != nil {
 		return engine.Signal{}, err
 	}
-	r := request{requestType, d.Name, c.Tenant, session.Id, c.Test != "", who.only(d.Send)}
 	message, start := fmt.Sprintf("%s_%d_%s", session.Id, session.Attempt, d.Name), time.Now()
 	signal, err := s.post(ctx, d, secrets, message, r)
 	for try := 1; try < tries && err != nil && ctx.Err() == nil; try++ {
@@ -119,6 +135,28 @@ func (s *Service) askOne(ctx context.Context, c access.Caller, session *command.
 	}
 	signal.Milliseconds = float64(time.Since(start).Milliseconds())
 	return signal, nil
+}
+
+// newRequest returns what a connector receives of a session, which is nil for a test.
+func newRequest(c access.Caller, d Definition, session *command.Session, who Person, pictures []sentPicture) request {
+	r := request{
+		Type: requestType, Connector: d.Name, Tenant: c.Tenant, Session: session.GetId(),
+		Test: c.Test != "" || session == nil, Person: who.only(d.Send),
+	}
+	if d.ReceivesPictures() {
+		r.Kind = cmp.Or(session.GetKind(), state.KindIdentity)
+		r.Pictures = slices.DeleteFunc(slices.Clone(pictures), func(p sentPicture) bool { return !slices.Contains(d.Send, p.Name) })
+	}
+	return r
+}
+
+// names returns the connector's fields, and the name of each picture that the request has.
+func (r request) names(d Definition) []string {
+	names := slices.DeleteFunc(slices.Clone(d.Send), func(name string) bool { return slices.Contains(Pictures(), name) })
+	for _, p := range r.Pictures {
+		names = append(names, p.Name)
+	}
+	return names
 }
 
 // post makes one try.
@@ -172,8 +210,16 @@ func (s *Service) Test(ctx context.Context, c access.Caller, d Definition, typed
 	if err := s.Store.RecordIdempotent(ctx, c, idem, e); err != nil {
 		return nil, err
 	}
+	pictures, err := encodePictures(ctx, []Definition{d}, blankPicture)
+	if err != nil {
+		return nil, err
+	}
+	r := newRequest(c, d, nil, who, pictures)
 	t, start := &TestResult{Sent: who.only(d.Send)}, time.Now()
-	t.Signal, t.Failure = s.post(ctx, d, secrets, s.Store.NewID(id.Event), request{requestType, d.Name, c.Tenant, "", true, t.Sent})
+	for _, p := range pictures {
+		t.Sent[p.Name] = "a black picture"
+	}
+	t.Signal, t.Failure = s.post(ctx, d, secrets, s.Store.NewID(id.Event), r)
 	if errors.Is(t.Failure, context.Canceled) {
 		return nil, t.Failure
 	}

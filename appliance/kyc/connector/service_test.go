@@ -93,7 +93,7 @@ func (b *bank) ask(d connector.Definition, test string, who connector.Person) en
 	b.t.Helper()
 	c := kyctest.Caller(kyctest.Bank, "app")
 	c.Test = test
-	all, err := b.Ask(b.t.Context(), c, b.Session(b.session), []connector.Definition{d}, who)
+	all, err := b.Ask(b.t.Context(), c, b.Session(b.session), []connector.Definition{d}, who, nil)
 	must(b.t, err)
 	return all[0]
 }
@@ -178,7 +178,7 @@ func TestASilentService(t *testing.T) {
 	if err != nil || got.Signal.Status != engine.Unavailable || !strings.Contains(got.Failure.Error(), "did not answer within 1s") {
 		t.Errorf("%+v, %v", got, err)
 	}
-	if _, err := b.Ask(ctx, c, b.Session(b.session), []connector.Definition{b.definition("/stop")}, anna()); !errors.Is(err, context.Canceled) {
+	if _, err := b.Ask(ctx, c, b.Session(b.session), []connector.Definition{b.definition("/stop")}, anna(), nil); !errors.Is(err, context.Canceled) {
 		t.Errorf("when the node stops: %v", err)
 	}
 }
@@ -251,7 +251,7 @@ func TestCheck(t *testing.T) {
 		"--webhook-allow":   func(d *connector.Definition) { d.URL = "https://192.0.2.1/" },
 		"link-local":        func(d *connector.Definition) { d.URL = "https://[fe80::1]/" },
 		"send must name":    func(d *connector.Definition) { d.Send = nil },
-		"send must be some": func(d *connector.Definition) { d.Send = []string{"selfie"} },
+		"send must be some": func(d *connector.Definition) { d.Send = []string{"template"} },
 		"1 to 30":           func(d *connector.Definition) { d.TimeoutSeconds = 31 },
 	} {
 		all := []connector.Definition{{Name: "registry", URL: "https://10.0.0.1/", Send: connector.Fields()},

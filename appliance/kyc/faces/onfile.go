@@ -78,8 +78,8 @@ func embedLargest(ctx context.Context, store *records.Store, row *command.Sessio
 	}
 	found, err := by.Faces.Detect(ctx, p)
 	for _, f := range found {
-		if aligned, err := f.Align(p); err == nil { // otherwise the face is degenerate
-			return by.Faces.EmbedAligned(ctx, aligned)
+		if t, err := by.Faces.Embed(ctx, p, &f); !errors.Is(err, face.ErrDegenerate) {
+			return t, err
 		}
 	}
 	return none, err

@@ -90,7 +90,7 @@ func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 		return nil, err
 	}
 	maps.Copy(f.calibrations, was.calibrations)
-	for _, l := range []struct{ is, was *measurement.ListResult }{{&f.Subjects, &was.Subjects}, {&f.Blocklist, &was.Blocklist}} {
+	for list, l := range []struct{ is, was *measurement.ListResult }{{&f.Subjects, &was.Subjects}, {&f.Blocklist, &was.Blocklist}} {
 		if l.is.Threshold < l.was.Threshold || l.is.Compared < l.was.Compared || l.is.Others < l.was.Others {
 			// Faces were removed, so one that missed the threshold or the top candidates may qualify now; or a face
 			// that could not be compared has been recomputed.
@@ -108,7 +108,7 @@ func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Pr
 				return k.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
 			}
 			calibration := was.calibrations[c.Model]
-			if threshold, _ := calibration.SearchThreshold(l.is.FPIR, l.is.Compared); c.Similarity >= threshold { // the gallery may have grown
+			if threshold, _ := thresholdOf(calibration, list, l.is.FPIR, l.is.Compared); c.Similarity >= threshold { // the gallery may have grown
 				rate, _ := calibration.SearchFMR(c.Similarity)
 				c.FPIR = pack.FPIR(rate, l.is.Compared)
 				l.is.Candidates = append(l.is.Candidates, c)
@@ -228,7 +228,7 @@ func (k *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 		}
 		to.Others, to.Fallback = others[list], max(0, missing[list]-others[list])
 		to.Compared, to.Engine, to.FPIR = first.lists[list].len()+to.Fallback, string(cmp.Or(q.Engine, gallery.Exact)), q.FPIR
-		to.Threshold, to.Beyond = first.calibration.SearchThreshold(q.FPIR, to.Compared)
+		to.Threshold, to.Beyond = thresholdOf(first.calibration, list, q.FPIR, to.Compared)
 		to.ThresholdFMR, _ = first.calibration.SearchFMR(to.Threshold)
 		// The rest is searched first. A face that is recomputed meanwhile is then compared twice, not never.
 		var rest []measurement.Candidate
@@ -251,6 +251,14 @@ func (k *Manager) searchLists(ctx context.Context, tenant string, all []spaceGal
 	return f, nil
 }
 
+// thresholdOf returns the threshold for a list of size faces, and whether it is extrapolated.
+func thresholdOf(c *pack.MatchCalibration, list int, fpir float64, size int) (float64, bool) {
+	if list == blocklist {
+		return c.SearchThreshold(fpir, size)
+	}
+	return c.DuplicateThreshold(fpir, size)
+}
+
 // bestCandidates returns the k most likely candidates in order. Similarities of two models cannot be compared, but
 // their error rates can.
 func bestCandidates(all []measurement.Candidate, k int) []measurement.Candidate {
@@ -265,7 +273,7 @@ func bestCandidates(all []measurement.Candidate, k int) []measurement.Candidate 
 func (k *Manager) searchList(ctx context.Context, tenant string, g *galleryView, list, size int, q Query, own *person,
 	only *missingFaces) ([]measurement.Candidate, error) {
 	query := gallery.Query{K: q.K, Since: q.since, Engine: q.Engine}
-	query.Min, _ = g.calibration.SearchThreshold(q.FPIR, size)
+	query.Min, _ = thresholdOf(g.calibration, list, q.FPIR, size)
 	if own != nil && len(own.faces) > 0 || only != nil {
 		query.Skip = func(number uint64) bool { return own != nil && own.faces[number] || only != nil && !only.has(number) }
 	}

@@ -202,7 +202,7 @@ func (k *Manager) Stats(id string) (*Stats, error) {
 	}
 	for list, to := range lists {
 		to.Stats, to.Fallback, to.Others = own.lists[list].stats(), max(0, missing[list]-others[list]), others[list]
-		to.Threshold, _ = active.calibration.SearchThreshold(pack.DefaultFPIR, to.Templates+to.Fallback)
+		to.Threshold, _ = thresholdOf(active.calibration, list, pack.DefaultFPIR, to.Templates+to.Fallback)
 		to.Recall, _, _ = own.lists[list].largest().GraphRecall()
 	}
 	s.Snapshot = k.snapshotHeader(id, active.slot).Index

@@ -29,6 +29,7 @@ func (w *verification) compare(ctx context.Context) (err error) {
 	if !w.v.scope.hasDocument() {
 		return w.compareWithFile()
 	}
+	w.minorsPortrait = w.document != nil && w.document.MayShowMinor(w.v.now())
 	if w.portrait != nil && w.selfie != nil {
 		if w.comparison, w.copied, err = w.compareSelfie(ctx, w.portrait); err != nil {
 			return err

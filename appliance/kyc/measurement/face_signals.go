@@ -25,7 +25,7 @@ func (w *verification) addSelfieSignals(l *signalList, spent map[string]float64)
 
 // selfieOnlySignals returns the names of the signals that need only the selfie.
 func selfieOnlySignals() []string {
-	return []string{ruleset.SelfieFace, ruleset.SingleFace, ruleset.EyeDistance, ruleset.SelfieSharp, ruleset.Exposed}
+	return append(ruleset.VisibilitySignals(), ruleset.SelfieFace, ruleset.SingleFace, ruleset.EyeDistance, ruleset.SelfieSharp, ruleset.Exposed)
 }
 
 // addSelfie adds the selfie-only signals. who is the largest face, or nil if there is none.
@@ -41,9 +41,19 @@ func (l *signalList) addSelfie(faces int, who *alignedFace, took float64) {
 		l.addMeasured(ruleset.EyeDistance, d, face.MinEyeDistance, d >= face.MinEyeDistance, took)
 		l.addFact(ruleset.SelfieSharp, o != face.Blurred, 0)
 		l.addFact(ruleset.Exposed, o != face.Dark && o != face.Bright, 0)
+		l.addVisibility(who.visibility)
 	} else {
 		for _, n := range []string{ruleset.EyeDistance, ruleset.SelfieSharp, ruleset.Exposed} {
 			l.addMissing(n, "no face")
+		}
+	}
+}
+
+// addVisibility adds a signal for each check. The others say nothing about a face that is not a person's.
+func (l *signalList) addVisibility(v face.Visibility) {
+	for _, c := range v {
+		if v.Defect() != face.NotHuman || c.Defect == face.NotHuman {
+			l.addMeasured("selfie."+c.Name, c.Value, c.Threshold, c.Passed, 0)
 		}
 	}
 }
@@ -111,6 +121,9 @@ func (w *verification) addMatchSignals(l *signalList, spent map[string]float64) 
 		if m.SafetyFactor > 1 {
 			s.Note += fmt.Sprintf(", with a safety factor of %g", m.SafetyFactor)
 		}
+	}
+	if w.minorsPortrait && w.comparison != nil && !w.comparison.Match {
+		l.addFact(ruleset.AdultPortrait, false, 0)
 	}
 }
 

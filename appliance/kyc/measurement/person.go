@@ -11,13 +11,14 @@ import (
 
 // alignedFace is a detected and aligned face with its template.
 type alignedFace struct {
-	face     face.Face
-	aligned  *picture.Picture
-	defect   face.Defect // quality defect that prevents assessment
-	template face.Template
-	ghost    bool          // it is a document's ghost portrait
-	foreign  bool          // it lies on another document or a photograph
-	page     document.Page // where a document's face was found; set only while the document is measured
+	face       face.Face
+	aligned    *picture.Picture
+	defect     face.Defect     // quality defect that prevents assessment
+	visibility face.Visibility // of a selfie without a quality defect
+	template   face.Template
+	ghost      bool          // it is a document's ghost portrait
+	foreign    bool          // it lies on another document or a photograph
+	page       document.Page // where a document's face was found; set only while the document is measured
 }
 
 // align aligns a face. It returns nil if the face cannot be aligned.
@@ -32,12 +33,24 @@ func align(p *picture.Picture, f face.Face) (*alignedFace, error) {
 	return &alignedFace{face: f, aligned: aligned, defect: f.Defect(aligned)}, nil
 }
 
+// assessVisibility checks a selfie's face. Unless the picture is too poor for that, a failed check becomes its defect.
+func (v *Verifier) assessVisibility(ctx context.Context, p *picture.Picture, who *alignedFace) error {
+	if who == nil {
+		return nil
+	}
+	checks, err := v.engine.Faces.AssessVisibility(ctx, p, &who.face)
+	if err == nil && checks.Explains(who.defect) {
+		who.visibility, who.defect = checks, checks.Defect()
+	}
+	return err
+}
+
 // embed computes a face's template. It returns nil if the face cannot be aligned.
 func (w *verification) embed(ctx context.Context, p *picture.Picture, f face.Face) (*alignedFace, error) {
 	who, err := align(p, f)
 	if who == nil || err != nil {
 		return nil, err
 	}
-	who.template, err = w.v.engine.Faces.EmbedAligned(ctx, who.aligned)
+	who.template, err = w.v.engine.Faces.Embed(ctx, p, &who.face)
 	return who, err
 }

@@ -24,24 +24,24 @@ func (v *Verifier) WithSecond(e *engine.Engine) *Verifier {
 
 // secondTemplate is the selfie's template by the remaining pack, which is computed beside the other measurements.
 type secondTemplate struct {
-	start    func(aligned *picture.Picture) // nil without a remaining pack
+	start    func(*picture.Picture, face.Face) // nil without a remaining pack
 	running  sync.WaitGroup
 	template face.Template
 	err      error
 }
 
-// prepareSecond lets measureSelfie start the second template as soon as it has aligned the face.
+// prepareSecond lets measureSelfie start the second template as soon as it has found the face.
 func (w *verification) prepareSecond(ctx context.Context) {
 	if s := &w.second; w.v.second != nil {
-		s.start = func(aligned *picture.Picture) {
-			s.running.Go(func() { s.template, s.err = EmbedSecond(ctx, w.v.second, aligned) })
+		s.start = func(p *picture.Picture, f face.Face) {
+			s.running.Go(func() { s.template, s.err = EmbedSecond(ctx, w.v.second, p, &f) })
 		}
 	}
 }
 
-// EmbedSecond computes the template of an aligned face with a pack that does not decide. That pack is on trial, so a
+// EmbedSecond computes the template of a face with a pack that does not decide. That pack is on trial, so a
 // panic and a stall become errors.
-func EmbedSecond(ctx context.Context, e *engine.Engine, aligned *picture.Picture) (t face.Template, err error) {
+func EmbedSecond(ctx context.Context, e *engine.Engine, in *picture.Picture, f *face.Face) (t face.Template, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			t, err = face.Template{}, fmt.Errorf("the recogniser panicked: %T", p)
@@ -49,7 +49,7 @@ func EmbedSecond(ctx context.Context, e *engine.Engine, aligned *picture.Picture
 	}()
 	ctx, cancel := context.WithTimeout(ctx, secondTimeout)
 	defer cancel()
-	return e.Faces.EmbedAligned(ctx, aligned)
+	return e.Faces.Embed(ctx, in, f)
 }
 
 // Second waits for the selfie's template by the remaining pack, and may be called once Template has returned. The

@@ -27,6 +27,9 @@ func (v *Verifier) CheckSelfie(ctx context.Context, selfie []byte) (*ruleset.Rea
 			return nil, err
 		}
 	}
+	if err := v.assessVisibility(ctx, p, who); err != nil {
+		return nil, err
+	}
 	return v.retakeReason(ctx, len(found), who)
 }
 
@@ -56,11 +59,14 @@ func (w *verification) measureSelfie(ctx context.Context, in Evidence) error {
 	w.picture = p
 	faces := w.v.engine.Faces
 	if w.second.start != nil {
-		w.second.start(w.selfie.aligned)
+		w.second.start(p, w.selfie.face)
 	}
 	w.template <- w.selfie.template
 	done := w.clock.startStage("quality")
-	if w.quality, err = faces.MeasureQuality(ctx, p, &w.selfie.face); err != nil {
+	if w.quality, err = face.MeasureQuality(p, &w.selfie.face); err != nil {
+		return err
+	}
+	if err := w.v.assessVisibility(ctx, p, w.selfie); err != nil {
 		return err
 	}
 	done()
@@ -116,7 +122,7 @@ func (w *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
 		if err != nil {
 			return err
 		}
-		if !c.Match && !c.Review && who.defect == "" {
+		if !c.Match && !c.Review && who.defect == "" && w.selfie.visibility.Defect() == "" {
 			w.otherPersonFrames++
 		}
 		l, err := faces.AssessLiveness(ctx, p, &found[0])
@@ -125,7 +131,7 @@ func (w *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
 		}
 		assessed = append(assessed, l)
 	}
-	fused := faces.FuseLiveness(assessed)
+	fused := faces.FuseLiveness(assessed).With(w.selfie.visibility.Defect())
 	w.liveness = &fused
 	return nil
 }

@@ -52,11 +52,9 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 		w.v.scope.addGallerySignals(added, l, r.TimingsMS["search"])
 		added.simulateMatches(m.simulatedMatches)
 	}
-	if r.Signals = added.signals; w.v.scope.hasDocument() {
-		r.Signals = m.policy.WithConnectorAnswers(r.Signals, m.answers)
-	}
+	r.Signals = m.policy.WithConnectorAnswers(added.signals, m.answers, w.v.scope.Kind)
 	r.EarlierSession = m.earlierSession(r.Signals)
-	rules := m.policy.Rules.WithAttributes(attributes).ForKind(w.v.scope.Kind)
+	rules := m.policy.RulesFor(w.v.scope.Kind, attributes)
 	if m.standalone {
 		rules = rules.WithoutGallery()
 	}
@@ -74,6 +72,11 @@ func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, er
 
 // Document returns the document as it was read.
 func (m *Measurements) Document() *document.Document { return m.work.document }
+
+// Portrait returns the document's portrait, or nil, and its page as in Face.
+func (m *Measurements) Portrait() (*face.Face, int) {
+	return m.result.Face.Portrait, m.result.Face.Page
+}
 
 // Comparison returns the comparison of portrait and selfie, or nil if either is missing.
 func (m *Measurements) Comparison() *face.Comparison { return m.work.comparison }

@@ -145,6 +145,7 @@ func (v *Verifier) newSimulation(seed string, all []Specimen) (*simulation, erro
 		return nil, err
 	}
 	r.portrait, r.selfie, r.faces = r.randomPerson(), r.randomPerson(), 1
+	r.selfie.visibility = simulatedVisibility("")
 	live := v.engine.Pack().Calibration.Liveness
 	r.liveness = &face.Liveness{Live: (live.Live + 1) / 2, ContextRatio: 2 * live.MinContext, Verdict: face.Live, Threshold: live.Live}
 	for _, s := range all {
@@ -265,6 +266,10 @@ func (r *simulation) apply(s Specimen) error {
 		r.setDefect(selfie, face.Blurred)
 	case "selfie.light":
 		r.setDefect(selfie, face.Dark)
+	case "selfie.not_human", "selfie.grey", "selfie.mask", "selfie.dark_glasses", "selfie.turned":
+		v := simulatedVisibility(s.Name)
+		r.setDefect(selfie, v.Defect())
+		selfie.visibility = v
 	case "selfie.document":
 		r.similarity, r.copy = 0.97, true // as similar as a clean copy is
 	case "liveness.not_assessed":
@@ -280,9 +285,21 @@ func (r *simulation) apply(s Specimen) error {
 	return nil
 }
 
-// setDefect gives the selfie's face a quality defect.
+// simulatedVisibility returns the checks of a selfie that needs the retake with this reason, or none.
+func simulatedVisibility(reason string) face.Visibility {
+	value := func(of string, good, bad float64) float64 {
+		if of == reason {
+			return bad
+		}
+		return good
+	}
+	return face.NewVisibility(value("selfie.not_human", 1, 0), value("selfie.grey", 10, 0), value("selfie.mask", 1, 0),
+		value("selfie.dark_glasses", 1, 0), value("selfie.turned", 0, 45))
+}
+
+// setDefect gives the selfie's face a defect.
 func (r *simulation) setDefect(who *alignedFace, by face.Defect) {
-	who.defect = by
+	who.defect, who.visibility = by, nil
 	r.liveness = &face.Liveness{Verdict: face.NotAssessable, Threshold: r.v.engine.Pack().Calibration.Liveness.Live, Defect: by}
 }
 

@@ -289,9 +289,10 @@ type verification struct {
 	frames            int
 	challengeMatch    *face.Comparison // of the selfie with the challenge; nil if they were not compared
 
-	comparison *face.Comparison
-	copied     *copyCheck
-	matcher    *engine.Engine // compared the selfie with the face on file; nil otherwise
+	comparison     *face.Comparison
+	copied         *copyCheck
+	minorsPortrait bool
+	matcher        *engine.Engine // compared the selfie with the face on file; nil otherwise
 
 	expected ExpectedIdentity
 	// template and holder pass the selfie's template and the screening query to Run as soon as they are

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -168,6 +169,7 @@ func (k *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"the event " + state.EventStaffAsked, 5, s.subscribesTo(state.EventStaffAsked)},
 			{"api", 6, false}, {"returning_customers", 6, false}, {"screening.second_person_for_exact_hits", 6, false},
 			{"screening.closed_to_operators", 6, false}, {"the kinds of a webhook", 6, bytes.Contains(members["webhooks"], []byte(`"kinds":`))},
+			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {
 				return problem.New(problem.ClusterState, "%s cannot be set before the cluster's upgrade is finalised", n.name).

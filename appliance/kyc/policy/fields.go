@@ -169,7 +169,7 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "Services of your bank that are asked about each customer. A connector needs a secret first, and every change needs approval.",
 			Inputs: []Input{{Key: "name", Label: "Name", Kind: Text}, {Key: "url", Label: "URL", Kind: Text},
 				{Key: "timeout_seconds", Label: "Timeout", Kind: Integer, Unit: "s"},
-				{Key: "send", Label: "Fields to send", Kind: Several, Choices: connector.Fields()}}},
+				{Key: "send", Label: "Fields and pictures to send", Kind: Several, Choices: connector.Sendable()}}},
 	}, nil
 }
 

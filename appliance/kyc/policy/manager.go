@@ -206,6 +206,10 @@ func wrapErrNewer(kind string, n uint64, err error) error {
 func (d *documents) policy(models *pack.Calibration) *Policy {
 	s, p := d.Settings, &Policy{documents: d}
 	p.Rules, p.Connectors, p.Presence = d.rules, s.connectorNames(), s.Presence
+	p.ConnectorScopes = map[string]ruleset.ConnectorScope{}
+	for _, c := range s.Connectors {
+		p.ConnectorScopes[c.Name] = c.Scope()
+	}
 	p.Admission = ruleset.Admission{Accepts: documentFilter(s.Documents), MinimumAge: s.MinimumAge, RequiresChip: documentFilter(s.RequireChip),
 		RequiresFaceOnFile: s.ReturningCustomers.RequireFace}
 	p.Thresholds, p.Rates, p.Published, p.Model = ruleset.Thresholds{}, ruleset.Thresholds{}, ruleset.Thresholds{}, models.Match.EmbeddingID

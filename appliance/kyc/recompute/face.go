@@ -56,11 +56,11 @@ func (s *Service) missingTemplates(ctx context.Context, set *modelset.Set, tenan
 		return s.Verifier.WithEngine(p.Engine).SimulatedFace(from.session.Id)
 	}
 	if tenant.Test != state.SpecimenTenant {
-		aligned, err := s.findFace(ctx, set, u, f, from)
-		if aligned == nil || err != nil {
+		selfie, found, err := s.findFace(ctx, set, u, f, from)
+		if found == nil || err != nil {
 			return nil, err
 		}
-		embed = func(p *modelset.Pack) (face.Template, error) { return p.Faces.EmbedAligned(ctx, aligned) }
+		embed = func(p *modelset.Pack) (face.Template, error) { return p.Faces.Embed(ctx, selfie, found) }
 	}
 	for _, p := range []*modelset.Pack{set.Active, set.Other} {
 		if state.HasModel(f.Enrolment, p.Model()) {
@@ -115,9 +115,9 @@ func (s *Service) findSource(tenant string, f state.WaitingFace) (from source, e
 	return from, err
 }
 
-// findFace returns the aligned face that the stored template was computed from, or nil. That is the only face of the
+// findFace returns the selfie and the face that the stored template was computed from, or nil. That is the only face of the
 // only selfie, almost always. Otherwise it is the one that gives the same template again.
-func (s *Service) findFace(ctx context.Context, set *modelset.Set, u *keys.Subject, f state.WaitingFace, from source) (*picture.Picture, error) {
+func (s *Service) findFace(ctx context.Context, set *modelset.Set, u *keys.Subject, f state.WaitingFace, from source) (*picture.Picture, *face.Face, error) {
 	original := set.Active
 	if !state.HasModel(f.Enrolment, original.Model()) && state.HasModel(f.Enrolment, set.Other.Model()) {
 		original = set.Other
@@ -126,46 +126,44 @@ func (s *Service) findFace(ctx context.Context, set *modelset.Set, u *keys.Subje
 	stored, _ := facesearch.OpenTemplate(u, f.Template, original.Model(), int(original.Ref.Dimension))
 	defer clear(stored.Vector)
 	for _, e := range from.selfies {
-		found, err := s.alignFaces(ctx, original, from.session, e)
+		p, found, err := s.detectFaces(ctx, original, from.session, e)
 		if err != nil && !isGone(err) {
-			return nil, err
+			return nil, nil, err
 		}
 		if len(found) > 0 && stored.Vector == nil || len(found) == 1 && !from.retaken {
-			return found[0], nil
+			return p, &found[0], nil
 		}
-		for _, aligned := range found {
-			t, err := original.Faces.EmbedAligned(ctx, aligned)
+		for i := range found {
+			t, err := original.Faces.Embed(ctx, p, &found[i])
 			if err != nil {
-				return nil, err
+				return nil, nil, err
 			}
 			if c, err := original.Faces.Compare(stored, t); err != nil || c.Similarity >= sameFace {
-				return aligned, err
+				return p, &found[i], err
 			}
 		}
 	}
-	return nil, nil
+	return nil, nil, nil
 }
 
-// alignFaces returns the aligned faces of a stored selfie, the largest first.
-func (s *Service) alignFaces(ctx context.Context, by *modelset.Pack, row *command.Session, e *command.Evidence) (all []*picture.Picture, err error) {
+// detectFaces returns a stored selfie and its faces that can be aligned, the largest first.
+func (s *Service) detectFaces(ctx context.Context, by *modelset.Pack, row *command.Session, e *command.Evidence) (*picture.Picture, []face.Face, error) {
 	size := min(e.Size, records.MaxEvidence())
 	if err := s.Store.Memory.Acquire(ctx, size); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	defer s.Store.Memory.Release(size)
 	data, err := s.Store.ReadEvidence(ctx, row, e)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	p, err := by.Decode(ctx, data)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	found, err := by.Faces.Detect(ctx, p)
-	for i := range found {
-		if aligned, err := found[i].Align(p); err == nil { // otherwise the face is degenerate
-			all = append(all, aligned)
-		}
-	}
-	return all, err
+	return p, slices.DeleteFunc(found, func(f face.Face) bool {
+		_, err := f.Align(p)
+		return err != nil
+	}), err
 }

@@ -78,6 +78,14 @@ func (s *Store) OpenEvidence(ctx context.Context, row *command.Session, e *comma
 	return r, nil
 }
 
+// PortraitPlace returns the slot and the index of the page that has the portrait, given a result's 1-based portrait page.
+func PortraitPlace(row *command.Session, page int) (slot string, index int) {
+	if page == 2 && state.EvidenceIn(row, state.SlotBack) != nil {
+		return state.SlotBack, 0
+	}
+	return state.SlotFront, max(0, page-1)
+}
+
 // ReadEvidence reads a stored picture into memory. It does not record the access in the audit log.
 func (s *Store) ReadEvidence(ctx context.Context, row *command.Session, e *command.Evidence) ([]byte, error) {
 	if e.Size > state.LookupSlot(e.Slot).MaxBytes {

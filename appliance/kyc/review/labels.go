@@ -139,6 +139,18 @@ func ShortReason(code string) string {
 		return "PEP alert"
 	case "selfie.blurred", "selfie.light", "selfie.too_small":
 		return "Poor selfie"
+	case "selfie.not_human":
+		return "Face not recognised"
+	case "selfie.grey":
+		return "Selfie without colour"
+	case "selfie.mask":
+		return "Mask"
+	case "selfie.dark_glasses":
+		return "Dark glasses"
+	case "selfie.turned":
+		return "Head turned away"
+	case "match.minor":
+		return "Portrait of a minor"
 	case "selfie.document":
 		return "Selfie is a copy"
 	case "selfie.no_face":

@@ -146,7 +146,7 @@ func (m *Monitor) thresholds(tenant string, with *modelset.Pack, faces int64) (T
 		return Threshold{Score: score, Rate: p.Published[signal], Extrapolated: score > cmp.Or(match.MeasuredTo, match.FMR[len(match.FMR)-1].Score)}
 	}
 	t := Thresholds{Pack: with.Ref.Name, Match: comparison(ruleset.Match), OtherPerson: comparison(ruleset.PossibleFace)}
-	t.Search.Score, t.Search.Extrapolated = match.SearchThreshold(fpir, n)
+	t.Search.Score, t.Search.Extrapolated = match.DuplicateThreshold(fpir, n)
 	fmr, _ := match.SearchFMR(t.Search.Score)
 	t.Search.Rate = pack.FPIR(fmr, n)
 	return t, nil

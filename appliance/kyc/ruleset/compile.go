@@ -31,8 +31,9 @@ type Rules struct {
 	mandatory  []compiledRule
 	supplied   []compiledRule // mandatory rules that are applied on the set's behalf
 	attributes Attributes
-	kind       string   // of the session; empty for an identity verification
-	absent     []string // the signals that this kind lacks, which count as passed
+	kind       string                    // of the session; empty for an identity verification
+	scopes     map[string]ConnectorScope // of the connectors
+	absent     []string                  // the signals that this kind lacks, which count as passed
 	otherwise  []scoreBand
 	examples   []Example
 	without    []string // disabled rules of the default set
@@ -160,10 +161,11 @@ func (r *Rules) WithoutGallery() *Rules {
 // Subset returns the rules that depend only on the given signals. Its result is never a final acceptance.
 func (r *Rules) Subset(signals ...string) *Rules {
 	some := *r
-	some.mandatory, some.supplied = nil, nil
-	some.rules = slices.DeleteFunc(slices.Clone(r.rules), func(c compiledRule) bool {
+	needsMore := func(c compiledRule) bool {
 		return len(c.signals) == 0 || slices.ContainsFunc(c.signals, func(s string) bool { return !slices.Contains(signals, s) })
-	})
+	}
+	some.rules, some.supplied = slices.DeleteFunc(slices.Clone(r.rules), needsMore), slices.DeleteFunc(slices.Clone(r.supplied), needsMore)
+	some.mandatory = nil
 	return &some
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/store/state"
+
 	"github.com/google/cel-go/common/ast"
 
 	"gatehouse/engine"
@@ -52,18 +54,35 @@ func usedConnectors(a *ast.AST) (all []string) {
 	return all
 }
 
-// WithConnectorAnswers appends a signal for each connector that the settings or the rules name. It is unavailable
-// if there is no answer, so that removing a connector cannot turn a rule about it into a pass.
-func (p *Policy) WithConnectorAnswers(signals, answers []engine.Signal) []engine.Signal {
+// ConnectorScope names the parts of a session that a connector is about.
+type ConnectorScope struct{ Document, Selfie bool }
+
+// Covers reports whether the connector is asked in a kind of session. The zero scope is that of the document.
+func (s ConnectorScope) Covers(kind string) bool {
+	return s.Selfie && state.NeedsSelfie(kind) || (s.Document || !s.Selfie) && state.NeedsDocument(kind)
+}
+
+// RulesFor returns the policy's rules for a kind of session and a holder.
+func (p *Policy) RulesFor(kind string, of Attributes) *Rules {
+	own := *p.Rules.WithAttributes(of)
+	own.scopes = p.ConnectorScopes
+	return own.ForKind(kind)
+}
+
+// WithConnectorAnswers appends a signal for each connector of the kind of session that the settings or the rules name. It is
+// unavailable if there is no answer, so that removing a connector cannot turn a rule about it into a pass.
+func (p *Policy) WithConnectorAnswers(signals, answers []engine.Signal, kind string) []engine.Signal {
 	for _, name := range p.Connectors {
 		s := *findSignal(answers, ConnectorPrefix+name)
 		if s.Name == "" {
 			s = engine.Signal{Name: ConnectorPrefix + name, Status: engine.Unavailable, Note: "the connector was added during this verification"}
 		}
-		signals = append(signals, s)
+		if p.ConnectorScopes[name].Covers(kind) {
+			signals = append(signals, s)
+		}
 	}
 	for _, name := range p.Rules.Connectors() {
-		if !slices.Contains(p.Connectors, name) {
+		if !slices.Contains(p.Connectors, name) && state.NeedsDocument(kind) {
 			signals = append(signals, engine.Signal{Name: ConnectorPrefix + name, Status: engine.Unavailable,
 				Note: "the rules use this connector, but the settings do not have it"})
 		}

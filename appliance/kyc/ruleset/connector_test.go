@@ -32,7 +32,7 @@ func TestConnectorsInRules(t *testing.T) {
 	}
 	// The settings have lost "credit", and have gained "registry" after the connectors were asked.
 	p := ruleset.Policy{Rules: r, Connectors: []string{"registry"}}
-	all := p.WithConnectorAnswers(nil, []engine.Signal{{Name: "connector.credit", Status: engine.Passed}})
+	all := p.WithConnectorAnswers(nil, []engine.Signal{{Name: "connector.credit", Status: engine.Passed}}, "")
 	if len(all) != 2 || all[0].Status != engine.Unavailable || all[1].Status != engine.Unavailable {
 		t.Errorf("%+v", all)
 	}

@@ -30,7 +30,7 @@ func (r *Rules) Decide(ctx context.Context, signals []engine.Signal) (Decision, 
 		return Decision{}, err
 	}
 	held = r.adaptWithoutMRZ(r.addUnexcused(ctx, held, signals), f)
-	held = r.downgradePresence(ctx, held, signals)
+	held = r.downgradeMinor(ctx, r.downgradePresence(ctx, dropFollowingRetakes(held, f), signals), signals)
 	if held, err = r.applySupplied(ctx, r.downgradePassive(ctx, held, signals), variables); err != nil {
 		return Decision{}, err
 	}

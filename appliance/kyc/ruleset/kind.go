@@ -30,10 +30,12 @@ func (r *Rules) ForKind(kind string) *Rules {
 // lacks reports whether r's kind of session never measures a signal.
 func (r *Rules) lacks(signal string) bool {
 	family, _, _ := strings.Cut(signal, ".")
-	ofDocument := slices.Contains([]string{"document", "subject", "screening", "connector"}, family)
+	ofDocument := slices.Contains([]string{"document", "subject", "screening"}, family)
 	switch {
 	case signal == Reference:
 		return false
+	case ConnectorOf(signal) != "":
+		return !r.scopes[ConnectorOf(signal)].Covers(r.kind)
 	case !state.NeedsSelfie(r.kind):
 		return !ofDocument
 	case !state.NeedsDocument(r.kind): // duplicates were settled when the face was enrolled

@@ -39,11 +39,12 @@ func readMandatory(env *cel.Env) (required, supplied []compiledRule, err error) 
 }
 
 // applySupplied adds the reasons of the supplied mandatory rules. It skips a rule whose signal already has a
-// reason, and all of them if the document must be retaken, because a poor picture is no ground for suspicion.
+// reason, and all but the selfie's if the document must be retaken, because a poor picture is no ground for suspicion.
 // Either way there is a reason, so nobody is approved.
 func (r *Rules) applySupplied(ctx context.Context, reasons []Reason, variables map[string]any) ([]Reason, error) {
 	for _, d := range r.supplied {
-		if slices.ContainsFunc(reasons, func(r Reason) bool { return r.Signal == d.signal || retakesDocument(r) }) {
+		ofSelfie := Lookup(d.signal).Picture == Selfie
+		if slices.ContainsFunc(reasons, func(r Reason) bool { return r.Signal == d.signal || retakesDocument(r) && !ofSelfie }) {
 			continue
 		}
 		holds, _, err := d.program.ContextEval(ctx, variables)

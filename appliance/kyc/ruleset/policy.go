@@ -23,7 +23,8 @@ type Policy struct {
 	// Other, if set, judges the similarities of the other pack of a model migration.
 	Other *Policy
 	// Connectors names the connectors in the settings.
-	Connectors []string
+	Connectors      []string
+	ConnectorScopes map[string]ConnectorScope
 	Admission
 	Presence MinimumPresence
 }

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/google/cel-go/common/types"
-
 	"gatehouse/engine"
 )
 
@@ -91,22 +89,7 @@ func (m MinimumPresence) Apply(signals []engine.Signal, from Origin) []engine.Si
 // downgradePresence turns into a review each rejection that a passed challenge would have prevented. It applies to
 // every set, because nobody knows how often honest customers fail the challenge.
 func (r *Rules) downgradePresence(ctx context.Context, held []Reason, signals []engine.Signal) []Reason {
-	for i, reason := range held {
-		at := slices.IndexFunc(r.rules, func(c compiledRule) bool { return c.ID == reason.Rule })
-		if reason.Outcome != Rejected || at < 0 {
-			continue
-		}
-		stillHolds := func(by *Rules) bool {
-			result, _, err := r.rules[at].program.ContextEval(ctx, by.variables(withPassedChallenge(signals)))
-			return err == nil && result == types.True
-		}
-		plain := *r // as addUnexcused evaluates it
-		plain.absent = nil
-		if !stillHolds(r) && !stillHolds(&plain) {
-			held[i] = r.newReason(explanation{Reason: reason.Code, Text: reason.Text, Escalate: reason.Escalate}, reason.Rule, reason.Signal, Review)
-		}
-	}
-	return held
+	return r.downgrade(ctx, held, withPassedChallenge(signals), func(was Reason) explanation { return explanation{Reason: was.Code, Text: was.Text} })
 }
 
 func withPassedChallenge(signals []engine.Signal) []engine.Signal {

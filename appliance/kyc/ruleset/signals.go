@@ -44,6 +44,25 @@ const (
 	Attempts  = "face.attempts" // documents tried by a face that was not approved
 )
 
+// Names of the signals about whether the selfie shows an uncovered human face from the front, in colour. They are
+// "selfie." and the name of a face.Check.
+const (
+	Human        = "selfie.human"
+	SelfieColour = "selfie.colour"
+	Unmasked     = "selfie.unmasked"
+	EyesVisible  = "selfie.eyes_visible"
+	Frontal      = "selfie.frontal"
+)
+
+// VisibilitySignals returns those names.
+func VisibilitySignals() []string {
+	return []string{Human, SelfieColour, Unmasked, EyesVisible, Frontal}
+}
+
+// AdultPortrait is the signal that the holder was an adult when the portrait was taken. It is only present if it fails,
+// and the faces do not match.
+const AdultPortrait = "document.adult_portrait"
+
 // Names of the signals about whether the document is genuine.
 const (
 	PrintConfirmed = "document.print.confirmed" // enough MRZ fields were found in the printed text
@@ -176,6 +195,7 @@ func Signals() []Signal {
 		{Name: KnownLayout, Label: "Layout of the document known", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: Script, Label: "Script of the document supported", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: MinimumAge, Label: "Holder old enough", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
+		{Name: AdultPortrait, Label: "Portrait of an adult", Unit: Fact, AuditAction: audit.DocumentProcess, Suspicious: true},
 		{Name: ExpectedName, Label: "Name as expected", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 		{Name: ExpectedBirth, Label: "Date of birth as expected", Unit: Fact, AuditAction: audit.DocumentProcess, Picture: Document},
 
@@ -191,6 +211,11 @@ func Signals() []Signal {
 		{Name: EyeDistance, Label: "Face large enough", Unit: "px", AuditAction: audit.FaceProcess, Picture: Selfie},
 		{Name: SelfieSharp, Label: "Selfie sharp", Unit: Fact, AuditAction: audit.FaceProcess, Picture: Selfie},
 		{Name: Exposed, Label: "Selfie well lit", Unit: Fact, AuditAction: audit.FaceProcess, Picture: Selfie},
+		{Name: Human, Label: "Human face", Unit: "probability", AuditAction: audit.FaceProcess, Picture: Selfie},
+		{Name: SelfieColour, Label: "Selfie in colour", Unit: "levels", AuditAction: audit.FaceProcess, Picture: Selfie},
+		{Name: Unmasked, Label: "Nose and mouth uncovered", Unit: "probability", AuditAction: audit.FaceProcess, Picture: Selfie},
+		{Name: EyesVisible, Label: "No dark glasses", Unit: "probability", AuditAction: audit.FaceProcess, Picture: Selfie},
+		{Name: Frontal, Label: "Head facing the camera", Unit: "degrees", AuditAction: audit.FaceProcess, Picture: Selfie},
 		{Name: SamePerson, Label: "Same person in all pictures", Unit: "frames of others", AuditAction: audit.FaceProcess, Picture: Selfie, Suspicious: true},
 		{Name: NotDocument, Label: "Selfie is not of the document", Unit: Fact, AuditAction: audit.FaceProcess, Picture: Selfie, Suspicious: true},
 		{Name: PossibleFace, Label: "Faces possibly alike", Unit: "cosine", AuditAction: audit.FaceProcess, Picture: PortraitSide, Suspicious: true},

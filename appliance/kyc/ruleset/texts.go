@@ -21,13 +21,14 @@ func (r *Rules) Texts() map[string]string {
 	return all
 }
 
-// implicitReasons returns the reasons for alerts and connectors, which need no rule.
+// implicitReasons returns the reasons that need no rule.
 func implicitReasons() []explanation {
 	return []explanation{
 		{Reason: PEPReason, Text: "possibly a politically exposed person", Escalate: true},
 		{Reason: AdverseMediaReason, Text: "possibly named in adverse media", Escalate: true},
 		{Reason: "connector.failed", Text: "a connector gave a negative answer"},
 		{Reason: "connector.unavailable", Text: "a connector did not answer"},
+		minorsPortraitReason(),
 	}
 }
 

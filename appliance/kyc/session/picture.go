@@ -37,10 +37,8 @@ func (s *Service) Face(ctx context.Context, c access.Caller, session string, por
 	found := places.Face
 	face, slot, page := found.Selfie, state.SlotSelfie, 0
 	if portrait {
-		face, slot, page = found.Portrait, state.SlotFront, max(0, found.Page-1)
-		if page == 1 && state.EvidenceIn(row, state.SlotBack) != nil {
-			slot, page = state.SlotBack, 0
-		}
+		face = found.Portrait
+		slot, page = records.PortraitPlace(row, found.Page)
 	}
 	if face == nil {
 		return nil, problem.New(problem.NotFound, "no face was found in the picture")

@@ -84,7 +84,7 @@ func TestCalibrationHoldsOnOtherPeople(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if p, err := pack.Open(file); err != nil || p.Calibration.Match.EmbeddingID != "own/"+p.RecogniserDigest()[:24] {
+	if p, err := pack.Open(file); err != nil || p.Calibration.Match.EmbeddingID != "own/"+p.RecogniserDigest()[:24]+"+mesh" {
 		t.Errorf("the calibrated pack: %v", err)
 	}
 	page, err := r.HTML()

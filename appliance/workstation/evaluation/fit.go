@@ -101,6 +101,11 @@ func (r *Result) fit(ctx context.Context, p *pack.Pack, samples []calibrate.Samp
 	if err != nil {
 		return nil, nil, err
 	}
+	if m.GenuinePairs < calibrate.MinMatedPairs {
+		r.warn("The threshold below which a customer is rejected, %.3f, was checked on only %d pairs of one person's pictures. "+
+			"It takes %.0f to show that it rejects at most 1 %% of honest customers; add more people with two or more pictures.",
+			m.Review, m.GenuinePairs, calibrate.MinMatedPairs)
+	}
 	m.EmbeddingID, m.Normalisation = p.Calibration.Match.EmbeddingID, normalisation
 	_, measured := splitForMeasurement(samples)
 	if m.Groups, err = calibrate.GroupRates(ctx, measured, m.Match); err != nil {

@@ -39,6 +39,9 @@ func (b *Builder) Build(ctx context.Context, r *Recipe) (*pack.Pack, error) {
 	}
 	for i := range r.Models {
 		m := &r.Models[i]
+		if m.Task.IsObsolete() {
+			continue
+		}
 		if m.Builtin != "" {
 			reuse(*findModel(base, m.Builtin))
 		} else {
@@ -49,7 +52,7 @@ func (b *Builder) Build(ctx context.Context, r *Recipe) (*pack.Pack, error) {
 			manifest.Models = append(manifest.Models, own)
 		}
 		if m.Weight != nil {
-			manifest.Models[i].Weight = *m.Weight
+			manifest.Models[len(manifest.Models)-1].Weight = *m.Weight
 		}
 	}
 	for _, m := range base.Models {
@@ -75,7 +78,7 @@ func (b *Builder) calibration(r *Recipe, m pack.Manifest) pack.Calibration {
 	base := b.Engine.Pack
 	p := pack.Pack{Manifest: m, Calibration: base.Calibration}
 	changesAlignment := slices.ContainsFunc(r.Models, func(m Model) bool {
-		return m.Builtin == "" && (m.Task == pack.FaceDetect || m.Task == pack.FaceLandmarks)
+		return m.Builtin == "" && (m.Task == pack.FaceDetect || m.Task == pack.FaceLandmarks || m.Task == pack.FaceMesh)
 	})
 	if changesAlignment || p.RecogniserDigest() != base.RecogniserDigest() {
 		p.Calibration.Match = pack.MatchCalibration{}
@@ -110,6 +113,11 @@ func (b *Builder) addOwn(ctx context.Context, runtime *onnx.Runtime, m *Model, f
 	}
 	if own.Input, own.Outputs, err = inferInterface(m, data); err != nil {
 		return none, fmt.Errorf("%s: %w", origin, err)
+	}
+	if cast, changed := castToFloat32(data, &own); changed {
+		const note = "; input and outputs cast to float32 by 'models build', from SHA-256 "
+		own.Provenance.Conversion = strings.TrimPrefix(own.Provenance.Conversion+note+own.SHA256, "; ")
+		data, own.File = cast, pack.NewFile(own.File.Name, cast)
 	}
 	if err := tryModel(ctx, runtime, &own, data); err != nil {
 		return none, fmt.Errorf("%s: %w", origin, err)

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	alignedSide = 112  // the side of the faces that the engine gives to a recogniser
+	alignedSide = 112  // of a recogniser that takes any size
 	maxSide     = 4096 // as in a manifest
 )
 
@@ -21,13 +21,17 @@ func inferInterface(m *Model, model []byte) (pack.Input, []string, error) {
 	if err != nil {
 		return pack.Input{}, nil, err
 	}
-	if len(s.inputs) != 1 || len(s.inputs[0].shape) != 4 || !s.inputs[0].isFloat32 {
-		return pack.Input{}, nil, fmt.Errorf("the model does not take one picture as float32 values on four axes: it has %s; choose a model for %s",
+	if len(s.inputs) != 1 || len(s.inputs[0].shape) != 4 || !s.inputs[0].isPictureType() {
+		return pack.Input{}, nil, fmt.Errorf("the model does not take one picture as float32, float16 or uint8 values on four axes: "+
+			"it has %s; choose a model for %s",
 			describeInputs(s.inputs), m.Task)
 	}
 	in, err := inferInput(m, s.inputs[0])
 	if err != nil {
 		return in, nil, err
+	}
+	if s.inputs[0].element == elementUint8 && (slices.Max(in.Mean) != 0 || slices.Min(in.Mean) != 0 || slices.Max(in.Std) != 1 || slices.Min(in.Std) != 1) {
+		return in, nil, errors.New("the model takes the pixels as uint8, from 0 to 255; set input.mean to 0 and input.std to 1")
 	}
 	outputs, err := selectOutputs(m, s.outputs)
 	var names []string
@@ -40,12 +44,16 @@ func inferInterface(m *Model, model []byte) (pack.Input, []string, error) {
 	return in, names, err
 }
 
+func (t tensorInfo) isPictureType() bool {
+	return t.element == elementFloat32 || t.element == elementFloat16 || t.element == elementUint8
+}
+
 func describeInputs(inputs []tensorInfo) string {
 	first := inputs[0]
 	switch {
 	case len(inputs) > 1:
 		return fmt.Sprintf("%d inputs", len(inputs))
-	case !first.isFloat32:
+	case !first.isPictureType():
 		return "an input of another type"
 	}
 	return fmt.Sprintf("an input with %d axes", len(first.shape))
@@ -73,9 +81,6 @@ func inferInput(m *Model, t tensorInfo) (pack.Input, error) {
 	switch {
 	case in.Width != cmp.Or(m.Input.Width, in.Width) || in.Height != cmp.Or(m.Input.Height, in.Height):
 		return in, fmt.Errorf("the model takes %d×%d pixels, which contradicts the recipe; remove input.width and input.height", in.Width, in.Height)
-	case m.Task == pack.FaceEmbed && (in.Width != alignedSide || in.Height != alignedSide):
-		return in, fmt.Errorf("the model takes %d×%d pixels, but a recogniser must take aligned faces of %d×%[3]d; choose another model",
-			in.Width, in.Height, alignedSide)
 	case max(in.Width, in.Height) > maxSide:
 		return in, fmt.Errorf("the model takes %d×%d pixels; the limit is %d", in.Width, in.Height, maxSide)
 	case (in.Width == 0 || in.Height == 0) && !readsText(m.Task):

@@ -193,7 +193,7 @@ func (m *Model) checkBuiltin(mistake mistakeFunc, base *pack.Pack) {
 // outputCounts returns the number of outputs that the engine reads for each task.
 func outputCounts() map[pack.Task]int {
 	return map[pack.Task]int{
-		pack.FaceEmbed: 1, pack.FaceDetect: 2, pack.FaceLandmarks: 1, pack.FaceLiveness: 1, pack.FacePose: 3, pack.FaceEyes: 1,
+		pack.FaceEmbed: 1, pack.FaceDetect: 2, pack.FaceLandmarks: 1, pack.FaceLiveness: 1, pack.FaceMesh: 2, pack.FaceVisibility: 1,
 		pack.TextDetect: 1, pack.TextRecognise: 1, pack.MRZRecognise: 1,
 	}
 }
@@ -204,7 +204,7 @@ func (m *Model) checkOwn(mistake mistakeFunc) {
 	if !isName(m.Name) {
 		mistake("name", "name must have %s", nameRule)
 	}
-	if outputCounts()[m.Task] == 0 {
+	if outputCounts()[m.Task] == 0 && !m.Task.IsObsolete() {
 		mistake("task", "unknown task %.40q; the tasks are %s", m.Task, slices.Sorted(maps.Keys(outputCounts())))
 	}
 	m.checkSource(mistake)

@@ -2,6 +2,7 @@ package recipe
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,6 +98,64 @@ func TestBuildGivesACompleteDraft(t *testing.T) {
 	}
 }
 
+// Each form of one network must give the same template.
+func TestOtherSizesAndTypes(t *testing.T) {
+	b, photo := newBuilder(t), enginetest.Asset(t, "samples/obama2.jpg")
+	var first []float32
+	for _, c := range []struct {
+		side    int64
+		in, out onnxwriter.Type
+	}{
+		{112, onnxwriter.Float32, onnxwriter.Float32}, {160, onnxwriter.Float32, onnxwriter.Float32}, {96, onnxwriter.Uint8, onnxwriter.Float32},
+		{112, onnxwriter.Float16, onnxwriter.Float16},
+	} {
+		g, cell := onnxwriter.New("typed", "test"), []int64{c.side / 4, c.side / 4}
+		g.AddInput("data", c.in, -1, 3, c.side, c.side)
+		g.AddNode("Cast", []string{"data"}, []string{"pixels"}, onnxwriter.Attr{Name: "to", Value: int64(onnxwriter.Float32)})
+		g.AddNode("AveragePool", []string{"pixels"}, []string{"cells"},
+			onnxwriter.Attr{Name: "kernel_shape", Value: cell}, onnxwriter.Attr{Name: "strides", Value: cell})
+		g.AddNode("Flatten", []string{"cells"}, []string{"flat"})
+		g.AddNode("Cast", []string{"flat"}, []string{"vector"}, onnxwriter.Attr{Name: "to", Value: int64(c.out)})
+		g.AddOutput("vector", c.out, -1, 48)
+		model, err := g.Marshal()
+		must(t, cmp.Or(err, os.WriteFile(filepath.Join(b.Dir, "tiny.onnx"), model, 0o600)))
+		if _, err := b.buildFile(t, tinyRecipe); c.in == onnxwriter.Uint8 && !strings.Contains(fmt.Sprint(err), "set input.mean to 0") {
+			t.Errorf("uint8 with a mean: %v", err)
+		}
+		r, err := Parse([]byte(strings.Replace(tinyRecipe, "mean: 127.5, std: [128, 128, 128]", "mean: 0, std: 1", 1)), b.Engine.Pack)
+		must(t, err)
+		p, err := b.Build(t.Context(), r)
+		must(t, err)
+		got := embedLargest(t, p, photo)
+		if first == nil {
+			first = got
+		}
+		if !isClose(first, got) {
+			t.Errorf("%+v: the template is %v, want %v", c, got, first)
+		}
+	}
+}
+
+func embedLargest(t *testing.T, with *pack.Pack, photo []byte) []float32 {
+	e, err := enginetest.Cached(t).WithPack(with)
+	must(t, err)
+	defer e.Close()
+	p, err := e.Decode(t.Context(), photo)
+	must(t, err)
+	found, err := e.Faces.Detect(t.Context(), p)
+	must(t, err)
+	template, err := e.Faces.Embed(t.Context(), p, &found[0])
+	must(t, err)
+	return template.Vector
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestOnlyUnchangedRecognisersKeepTheirCalibration(t *testing.T) {
 	b := newBuilder(t)
 	text := "id: bank\nversion: 1\nmodels:\n"
@@ -127,10 +186,10 @@ func TestRefusals(t *testing.T) {
 		{"tiny.onnx", ".", "holds 4 ONNX files"},
 		{"tiny.onnx", "cut.onnx", "not an ONNX model"},
 		{"tiny.onnx", "pointer.onnx", "git lfs pull"},
-		{"file: tiny.onnx", "hub: {repository: a/b, file: large.onnx}", "a/b/large.onnx@main: the model takes 224×224"},
+		{"file: tiny.onnx", "hub: {repository: a/b, file: large.onnx}\n    dimensions: 9", "a/b/large.onnx@main returns 48 values"},
 		{"    input", "    dimensions: 512\n    input", "returns 48 values"},
 		{"    input", "    sha256: " + strings.Repeat("0", 64) + "\n    input", "has the SHA-256"},
-		{"    input", "    task: face-eyes\n    input", "two classes"},
+		{"    input", "    task: face-visibility\n    input", "an animal, a mask"},
 		{"    input", "    task: face-liveness\n    input", "threshold_live"},
 		{"models:\n", "models:\n  - builtin: absent\n", "the recognisers are"},
 	} {

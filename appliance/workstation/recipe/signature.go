@@ -10,15 +10,18 @@ import (
 
 // Field numbers and enumeration values of onnx.proto.
 const (
-	modelGraph                                = 7
-	graphInitializer, graphInput, graphOutput = 5, 11, 12
-	tensorName, tensorDataLocation            = 8, 14
-	valueName, valueType                      = 1, 2
-	typeTensor, tensorElement, tensorShape    = 1, 1, 2
-	shapeDimension, dimensionValue            = 1, 1
+	modelGraph                                         = 7
+	graphNode                                          = 1
+	nodeInput, nodeOutput, nodeOperator, nodeAttribute = 1, 2, 4, 5
+	attributeName, attributeInteger, attributeType     = 1, 3, 20
+	graphInitializer, graphInput, graphOutput          = 5, 11, 12
+	tensorName, tensorDataLocation                     = 8, 14
+	valueName, valueType                               = 1, 2
+	typeTensor, tensorElement, tensorShape             = 1, 1, 2
+	shapeDimension, dimensionValue                     = 1, 1
 
-	elementFloat32   = 1
-	locationExternal = 1
+	elementFloat32, elementUint8, elementFloat16 = 1, 2, 10
+	locationExternal, typeInteger                = 1, 2
 )
 
 var errNotONNX = errors.New("the file is not an ONNX model, or is cut off; export the model to ONNX, or copy it again")
@@ -28,9 +31,9 @@ type signature struct{ inputs, outputs []tensorInfo }
 
 // tensorInfo describes an input or output. A dynamic axis has the size 0.
 type tensorInfo struct {
-	name      string
-	isFloat32 bool
-	shape     []int
+	name    string
+	element int
+	shape   []int
 }
 
 // readSignature reads a model's declarations. It does not ask ONNX Runtime, which would look for external
@@ -104,7 +107,7 @@ func (r *wireReader) integer(message []byte, wanted protowire.Number) int {
 
 func (r *wireReader) tensorInfo(value []byte) tensorInfo {
 	tensor := r.field(r.field(value, valueType), typeTensor)
-	t := tensorInfo{name: string(r.field(value, valueName)), isFloat32: r.integer(tensor, tensorElement) == elementFloat32}
+	t := tensorInfo{name: string(r.field(value, valueName)), element: r.integer(tensor, tensorElement)}
 	r.walk(r.field(tensor, tensorShape), func(number protowire.Number, axis []byte) {
 		if number == shapeDimension {
 			t.shape = append(t.shape, max(0, r.integer(axis, dimensionValue)))

@@ -9,6 +9,8 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"gatehouse/engine/face"
+
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 )
@@ -87,7 +89,7 @@ func (t trial) checkOutputs(outputs []onnx.Output) error {
 			return errors.New("the model returns values that are not finite; check input.mean and input.std")
 		}
 	}
-	const minDimensions, maxDimensions, landmarks, poseBins = 16, 8192, 68, 66
+	const minDimensions, maxDimensions, landmarks = 16, 8192, 68
 	fits, want := true, ""
 	switch shape := outputs[0].Shape; t.model.Task {
 	case pack.FaceEmbed:
@@ -99,10 +101,10 @@ func (t trial) checkOutputs(outputs []onnx.Output) error {
 		fits, want = sizes[0] == 2*landmarks, "68 points"
 	case pack.FaceLiveness:
 		fits, want = sizes[0] == pack.LivenessClasses, "three classes"
-	case pack.FacePose:
-		fits, want = slices.Equal(sizes, []int{poseBins, poseBins, poseBins}), "66 bins for each angle"
-	case pack.FaceEyes:
-		fits, want = sizes[0] == 2, "two classes"
+	case pack.FaceMesh:
+		fits, want = slices.Equal(sizes, []int{3 * face.MeshPoints, 1}), "468 points in three dimensions, and one score"
+	case pack.FaceVisibility:
+		fits, want = sizes[0] == 3, "the probabilities of an animal, a mask and dark glasses"
 	case pack.TextDetect:
 		fits, want = len(shape) == 4 && shape[1] == 1, "one probability map"
 	case pack.TextRecognise, pack.MRZRecognise:

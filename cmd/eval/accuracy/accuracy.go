@@ -146,7 +146,7 @@ func (e *evaluation) heldOutRates(ctx context.Context) error {
 }
 
 func (e *evaluation) searchCost(ctx context.Context) error {
-	return faces.MeasureCost(ctx, e.Report, e.packs)
+	return faces.MeasureCost(ctx, e.Report, []*pack.Pack{e.packs[0], e.packs[len(e.packs)-1]})
 }
 
 // problem joins the findings. It returns "" if there are none.

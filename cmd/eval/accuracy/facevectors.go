@@ -88,8 +88,13 @@ func (e *evaluation) templateVectors(ctx context.Context) error {
 	return nil
 }
 
-// frameVectors compares boxes and landmarks of three frames.
+// frameVectors compares boxes and landmarks of three frames with the reference's, which are those of the oldest pack too.
 func (e *evaluation) frameVectors(ctx context.Context) error {
+	oldest, err := e.engine.WithPack(e.packs[len(e.packs)-1])
+	if err != nil {
+		return err
+	}
+	defer oldest.Close()
 	for _, k := range []struct {
 		picture string
 		box     [4]float64
@@ -102,7 +107,7 @@ func (e *evaluation) frameVectors(ctx context.Context) error {
 		{"Ai_Sugiyama_0002.jpg", [4]float64{61.8, 62.3, 165.4, 198.6},
 			[5]face.Point{{103.3, 112.2}, {146.3, 110.0}, {131.1, 139.2}, {103.6, 158.5}, {145.5, 156.3}}},
 	} {
-		f, err := e.largest(ctx, framePath(k.picture))
+		f, err := e.largest(ctx, oldest.Faces, framePath(k.picture))
 		if err != nil {
 			return err
 		}
@@ -120,12 +125,12 @@ func (e *evaluation) frameVectors(ctx context.Context) error {
 }
 
 // largest returns the largest face in a picture of the data, or nil.
-func (e *evaluation) largest(ctx context.Context, name string) (*face.Face, error) {
+func (e *evaluation) largest(ctx context.Context, a *face.Analyser, name string) (*face.Face, error) {
 	p, err := e.open(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	found, err := e.engine.Faces.Detect(ctx, p)
+	found, err := a.Detect(ctx, p)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}

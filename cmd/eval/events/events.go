@@ -57,7 +57,7 @@ func NewGenerator(acts *proposal.Proposer, source *rand.ChaCha8, begins time.Tim
 		t.Clients = append(t.Clients, t.acts.NewID(id.Client))
 	}
 	t.Policy += hex.EncodeToString(t.Bytes(32))
-	for _, name := range []string{"face.detector", "face.landmarks", "face.liveness", "face.pose", "face.eyes",
+	for _, name := range []string{"face.detector", "face.mesh", "face.liveness", "face.visibility",
 		"face.recogniser.a", "face.recogniser.b", "text.detector", "text.recogniser"} {
 		t.models = append(t.models, name+"@"+hex.EncodeToString(t.Bytes(8)))
 	}

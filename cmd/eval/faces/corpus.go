@@ -45,7 +45,7 @@ func (c *Corpus) Templates(ctx context.Context, p *pack.Pack, dir string) (*simi
 	if err != nil || len(names) == 0 {
 		return nil, fmt.Errorf("%s in %s holds no pictures; name the evaluation data with --data", dir, c.Data)
 	}
-	file := similarity.CacheFile(raw, names)
+	file := similarity.CacheFile(raw, names, dir == LFWDir)
 	var t *similarity.Templates
 	if !c.Fresh || c.computed[file] {
 		t, err = similarity.ReadTemplates(file)
@@ -129,10 +129,9 @@ func split(samples []calibrate.Sample) (h halves) {
 	return h
 }
 
-// samples holds a pack's labelled templates. Nothing is fitted on the London set.
+// samples holds a pack's labelled templates. Only thresholds are fitted on the London set.
 type samples struct {
-	lfw, fairFace halves
-	london        []calibrate.Sample
+	lfw, fairFace, london halves
 }
 
 func (c *Corpus) samples(ctx context.Context, p *pack.Pack) (*samples, error) {
@@ -144,7 +143,7 @@ func (c *Corpus) samples(ctx context.Context, p *pack.Pack) (*samples, error) {
 		}
 		sets[dir] = label(t, dir)
 	}
-	return &samples{lfw: split(sets[LFWDir]), fairFace: split(sets[FairFaceDir]), london: sets[LondonDir]}, nil
+	return &samples{lfw: split(sets[LFWDir]), fairFace: split(sets[FairFaceDir]), london: split(sets[LondonDir])}, nil
 }
 
 // label reads each picture's labels from its path.
@@ -162,7 +161,7 @@ func label(t *similarity.Templates, dir string) []calibrate.Sample {
 			s.Group, s.Sex, _ = strings.Cut(folder, "_")
 		case LondonDir:
 			s.Person, _, _ = strings.Cut(file, "_")
-			s.Group = folder
+			s.Group, s.Sex = folder, londonSex(s.Person)
 		}
 	}
 	return samples

@@ -19,7 +19,7 @@ func TestLabels(t *testing.T) {
 	}
 	got := slices.Concat(people(LFWDir, "Jim_OBrien/Jim_OBrien_0001.jpg", "Jim_OBrien/Jim_OBrien_0002.jpg"),
 		people(FairFaceDir, "east-asian_male/ff1_20-29.jpg"), people(LondonDir, "black/025_neutral.jpg"))
-	if want := []string{"other_3,,", "Jim_OBrien,,", "ff1_20-29,east-asian,male", "025,black,"}; !slices.Equal(got, want) {
+	if want := []string{"other_3,,", "Jim_OBrien,,", "ff1_20-29,east-asian,male", "025,black,female"}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -17,13 +17,12 @@ import (
 
 // The data sets, as calibrations name them.
 const (
-	comparisonData = "FairFace, different people of the same group and sex"
+	comparisonData = "FairFace and the London set, different people of the same group and sex"
 	searchData     = "LFW, any two different people"
 )
 
-// Calibrate rewrites the calibration files of the built-in packs in dir. It keeps what stored templates and running
-// clusters depend on: a normalisation that exists, and frozen thresholds. To fit a normalisation anew, empty its
-// object in the file and change the embedding ID.
+// Calibrate rewrites the calibration file of the newest built-in pack in dir; running clusters depend on those of the others. It
+// keeps a normalisation that exists. To fit one anew, empty its object in the file and change the embedding ID.
 func Calibrate(ctx context.Context, r *figure.Report, c *Corpus, dir string) error {
 	packs, err := perception.Packs()
 	if err != nil {
@@ -33,13 +32,11 @@ func Calibrate(ctx context.Context, r *figure.Report, c *Corpus, dir string) err
 		return err
 	}
 	defer c.Engine.Close()
-	for _, p := range packs {
-		file := filepath.Join(dir, p.Manifest.Calibration.Name)
-		if err := c.recalibrate(ctx, p, file); err != nil {
-			return fmt.Errorf("calibrating %s: %w", p.Name(), err)
-		}
-		fmt.Fprintf(r.Out, "wrote %s; run make assets\n", file)
+	file := filepath.Join(dir, packs[0].Manifest.Calibration.Name)
+	if err := c.recalibrate(ctx, packs[0], file); err != nil {
+		return fmt.Errorf("calibrating %s: %w", packs[0].Name(), err)
 	}
+	fmt.Fprintf(r.Out, "wrote %s; run make assets\n", file)
 	return nil
 }
 
@@ -69,7 +66,7 @@ func (c *Corpus) recalibrate(ctx context.Context, p *pack.Pack, file string) err
 }
 
 // fit recalibrates m on samples that are not normalised yet. Only the rates that are published beside the
-// thresholds, Groups and TAR, come from the held-out halves.
+// thresholds, Groups, Kinds and TAR, come from the held-out halves.
 func fit(ctx context.Context, m *pack.MatchCalibration, s *samples) (err error) {
 	old := *m
 	n := old.Normalisation
@@ -79,7 +76,7 @@ func fit(ctx context.Context, m *pack.MatchCalibration, s *samples) (err error) 
 		}
 	}
 	if n != nil {
-		for _, set := range []*[]calibrate.Sample{&s.lfw.fit, &s.lfw.heldOut, &s.fairFace.fit, &s.fairFace.heldOut} {
+		for _, set := range []*[]calibrate.Sample{&s.lfw.fit, &s.lfw.heldOut, &s.fairFace.fit, &s.fairFace.heldOut, &s.london.fit, &s.london.heldOut} {
 			*set = calibrate.Normalise(*set, n)
 		}
 	}
@@ -88,19 +85,31 @@ func fit(ctx context.Context, m *pack.MatchCalibration, s *samples) (err error) 
 		return err
 	}
 	*m = *fitted
-	m.EmbeddingID, m.Normalisation, m.Frozen, m.Ghost = old.EmbeddingID, n, old.Frozen, old.Ghost
+	m.EmbeddingID, m.Normalisation, m.Ghost = old.EmbeddingID, n, old.Ghost
+	studio, err := calibrate.WithinGroups(ctx, s.london.fit)
+	if err == nil {
+		err = calibrate.Include(m, studio)
+	}
+	if err != nil {
+		return err
+	}
 	if m.Search, err = calibrate.Search(ctx, s.lfw.fit, searchData); err != nil {
 		return err
 	}
 	m.Duplicate = calibrate.DuplicateThreshold(m)
-	if m.Frozen != nil {
-		m.Review, m.Match, m.Duplicate = old.Review, old.Match, old.Duplicate
-	}
 	mated, err := calibrate.Mated(ctx, s.lfw.heldOut)
 	if err != nil {
 		return err
 	}
 	m.GenuinePairs, m.TAR = mated.Pairs, calibrate.TrueAcceptRates(mated, m)
+	for i, set := range []halves{s.london, s.fairFace} {
+		rows, err := calibrate.GroupRates(ctx, set.heldOut, m.Match)
+		if err != nil {
+			return err
+		}
+		m.Kinds = append(m.Kinds, rows[len(rows)-1])
+		m.Kinds[i].Group = []string{"studio portraits", "web pictures"}[i]
+	}
 	m.Groups, err = calibrate.GroupRates(ctx, s.fairFace.heldOut, m.Match)
 	return err
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -19,6 +20,7 @@ func Figures() []figure.Figure {
 	return []figure.Figure{
 		figure.Goal("within_group_fmr_over_published", "ratio", 2, "<=", 1.3),
 		figure.Goal("worst_group_fmr_over_published", "ratio", 2, "<=", 3),
+		figure.Goal("studio_fmr", "per_1000", 2, "<=", 1),
 		figure.Goal("lfw_mated_below_match_pct", "%", 2, "<=", 2),
 		figure.Goal("lfw_mated_below_review_over_earlier", "ratio", 2, "<=", 1),
 	}
@@ -26,25 +28,19 @@ func Figures() []figure.Figure {
 
 // heldOut holds a pack's scores on the people who were not used for fitting.
 type heldOut struct {
-	name                string
-	match               *pack.MatchCalibration
-	groups              []pack.GroupRate
-	fairFace            *calibrate.Distribution // within groups
-	lfw, lfwMated       *calibrate.Distribution
-	london, londonMated *calibrate.Distribution
+	match                          *pack.MatchCalibration
+	groups                         []pack.GroupRate
+	fairFace                       *calibrate.Distribution // within groups
+	lfw, lfwMated                  *calibrate.Distribution
+	london, londonMated, londonAll *calibrate.Distribution
 }
 
-// Measure measures the built-in packs, newest first, on the held-out people.
+// Measure measures the newest of the built-in packs on the held-out people.
 func Measure(ctx context.Context, r *figure.Report, c *Corpus, packs []*pack.Pack) error {
-	var all []*heldOut
-	for _, p := range packs {
-		h, err := c.score(ctx, p)
-		if err != nil {
-			return fmt.Errorf("%s: %w", p.Name(), err)
-		}
-		all = append(all, h)
+	newest, err := c.score(ctx, packs[0])
+	if err != nil {
+		return fmt.Errorf("%s: %w", packs[0].Name(), err)
 	}
-	newest, earlier := all[0], all[1]
 	published, worst := newest.match.FalseMatchRate(newest.match.Match), 0.0
 	for _, g := range newest.groups {
 		if g.Sex == "" {
@@ -54,11 +50,12 @@ func Measure(ctx context.Context, r *figure.Report, c *Corpus, packs []*pack.Pac
 	r.Measure("within_group_fmr_over_published", newest.fairFace.Rate(newest.match.Match)/published)
 	r.Measure("worst_group_fmr_over_published", worst/published)
 	r.Measure("lfw_mated_below_match_pct", 100*newest.missed(newest.match.Match))
-	r.Measure("lfw_mated_below_review_over_earlier", newest.missed(newest.match.Review)/earlier.missed(earlier.match.Review))
+	r.Measure("lfw_mated_below_review_over_earlier", newest.missed(newest.match.Review)/(1-packs[1].Calibration.Match.TAR[0].Rate))
+	r.Measure("studio_fmr", 1000*newest.london.Rate(newest.match.Match))
 	measureGroups(r, newest)
-	r.Table(thresholdTable(all))
-	r.Table(groupTable(all))
-	r.Table(tailTable(all))
+	r.Table(thresholdTable(newest))
+	r.Table(groupTable(newest))
+	r.Table(tailTable(newest))
 	return nil
 }
 
@@ -67,7 +64,7 @@ func (c *Corpus) score(ctx context.Context, p *pack.Pack) (*heldOut, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &heldOut{name: p.Name(), match: &p.Calibration.Match}
+	h := &heldOut{match: &p.Calibration.Match}
 	for _, d := range []struct {
 		to      **calibrate.Distribution
 		compare func(context.Context, []calibrate.Sample) (*calibrate.Distribution, error)
@@ -75,7 +72,8 @@ func (c *Corpus) score(ctx context.Context, p *pack.Pack) (*heldOut, error) {
 	}{
 		{&h.fairFace, calibrate.WithinGroups, s.fairFace.heldOut},
 		{&h.lfw, calibrate.AllImpostors, s.lfw.heldOut}, {&h.lfwMated, calibrate.Mated, s.lfw.heldOut},
-		{&h.london, calibrate.WithinGroups, s.london}, {&h.londonMated, calibrate.Mated, s.london},
+		{&h.london, calibrate.WithinGroups, s.london.heldOut}, {&h.londonMated, calibrate.Mated, s.london.heldOut},
+		{&h.londonAll, calibrate.WithinGroups, slices.Concat(s.london.fit, s.london.heldOut)},
 	} {
 		if *d.to, err = d.compare(ctx, d.samples); err != nil {
 			return nil, err
@@ -90,28 +88,23 @@ func (h *heldOut) missed(threshold float64) float64 { return 1 - h.lfwMated.Rate
 
 func perThousand(rate float64) string { return fmt.Sprintf("%.2f", 1000*rate) }
 
-func thresholdTable(all []*heldOut) figure.Table {
-	one := all[0]
+func thresholdTable(h *heldOut) figure.Table {
 	t := figure.Table{Title: "Face comparison at the default thresholds",
-		Head: []string{"pack", "threshold", "similarity", "published FMR, per 1,000", "FairFace", "London", "LFW", "LFW mated below, %", "London mated below"},
-		Note: fmt.Sprintf("The three columns after the published FMR are measured false matches per 1,000: in FairFace between people of the same "+
-			"group and sex (%d pairs), in the London set between people of the same group and either sex (%d), in LFW between any two people (%d).\n"+
+		Head: []string{"threshold", "similarity", "published FMR, per 1,000", "studio portraits", "the same, both halves", "web pictures", "press photographs",
+			"LFW mated below, %", "London mated below"},
+		Note: fmt.Sprintf("The four columns after the published FMR are measured false matches per 1,000: between people of the same group and sex "+
+			"in the London set (%d pairs, and %d in both halves; the sexes are model-labelled) and in FairFace (%d), and between any two people in LFW (%d).\n"+
 			"LFW has %d mated pairs, and the London set %d, each from one sitting. A face below the review threshold is rejected as another person's.\n"+
-			"FairFace and LFW are halved by a hash of the person. The recognisers' weights, the mirroring and the normalisation were chosen, and "+
+			"Each data set is halved by a hash of the person. The recognisers' weights, the mirroring and the normalisation were chosen, and "+
 			"the rates calibrated, on one half (`go run ./cmd/eval calibrate`); this table and the next use the other.\n"+
+			"The published rate is that of studio portraits, where strangers look most alike. It rests on a normal distribution that was fitted to "+
+			"55 people, with a margin of 1.5.\n"+
 			"Faces that the product would refuse as small, blurred, dark or bright are left out of FairFace and the London set.",
-			one.fairFace.Pairs, one.london.Pairs, one.lfw.Pairs, one.lfwMated.Pairs, one.londonMated.Pairs)}
-	for _, h := range all {
-		add := func(name string, at float64) {
-			t.Add(h.name, name, fmt.Sprintf("%.4f", at), perThousand(h.match.FalseMatchRate(at)), perThousand(h.fairFace.Rate(at)),
-				perThousand(h.london.Rate(at)), perThousand(h.lfw.Rate(at)), fmt.Sprintf("%.2f", 100*h.missed(at)),
-				strconv.Itoa(h.londonMated.Pairs-h.londonMated.Count(at)))
-		}
-		add("review", h.match.Review)
-		add("match", h.match.Match)
-		if h.match.Frozen != nil {
-			add("for comparison", h.fairFace.Threshold(calibrate.MatchFMR))
-		}
+			h.london.Pairs, h.londonAll.Pairs, h.fairFace.Pairs, h.lfw.Pairs, h.lfwMated.Pairs, h.londonMated.Pairs)}
+	for i, at := range []float64{h.match.Review, h.match.Match} {
+		t.Add([]string{"review", "match"}[i], fmt.Sprintf("%.4f", at), perThousand(h.match.FalseMatchRate(at)), perThousand(h.london.Rate(at)),
+			perThousand(h.londonAll.Rate(at)), perThousand(h.fairFace.Rate(at)), perThousand(h.lfw.Rate(at)), fmt.Sprintf("%.2f", 100*h.missed(at)),
+			strconv.Itoa(h.londonMated.Pairs-h.londonMated.Count(at)))
 	}
 	return t
 }
@@ -130,42 +123,32 @@ func measureGroups(r *figure.Report, h *heldOut) {
 	}
 }
 
-func groupTable(all []*heldOut) figure.Table {
-	t := figure.Table{Title: "False matches by group and sex", Head: []string{"group", "sex", "people", "pairs"},
-		Note: "False matches per 1,000 pairs of the same group and sex at each pack's match threshold, with 95 % intervals from a bootstrap over " +
+func groupTable(h *heldOut) figure.Table {
+	t := figure.Table{Title: "False matches by group and sex", Head: []string{"group", "sex", "people", "pairs", "false matches per 1,000"},
+		Note: "False matches per 1,000 pairs of the same group and sex at the match threshold, with 95 % intervals from a bootstrap over " +
 			"people. Data and labels: FairFace (Kärkkäinen and Joo, CC BY 4.0).\nFairFace has no identities, so misses by group are not measured.\n" +
 			"It also repeats some people under other file names: about 0.3 per 1,000 of its pairs score far above the rest, and the 24 most similar " +
 			"nearly all seem to show one person twice (model-labelled). They count as false matches in calibration and measurement alike, so the " +
-			"rates here are somewhat too high, a few people are in both halves, and stricter rates than 1 per 1,000 cannot be confirmed."}
-	for i, g := range all[0].groups {
-		t.Add(cmp.Or(g.Group, "all"), cmp.Or(g.Sex, "both"), strconv.Itoa(g.People), strconv.Itoa(g.Pairs))
-		for _, h := range all {
-			g := h.groups[i]
-			t.Rows[i] = append(t.Rows[i], fmt.Sprintf("%.1f (%.1f to %.1f)", 1000*g.Rate, 1000*g.Low, 1000*g.High))
-		}
-	}
-	for _, h := range all {
-		t.Head = append(t.Head, h.name)
+			"rates here are too high by about that much, and a few people are in both halves."}
+	for _, g := range h.groups {
+		t.Add(cmp.Or(g.Group, "all"), cmp.Or(g.Sex, "both"), strconv.Itoa(g.People), strconv.Itoa(g.Pairs),
+			fmt.Sprintf("%.1f (%.1f to %.1f)", 1000*g.Rate, 1000*g.Low, 1000*g.High))
 	}
 	return t
 }
 
-func tailTable(all []*heldOut) figure.Table {
+func tailTable(h *heldOut) figure.Table {
 	t := figure.Table{TerminalOnly: true, Title: "The tail of the search calibration",
-		Head: []string{"pack", "published FMR", "similarity", "pairs expected", "pairs found", "mated below, %"},
+		Head: []string{"published FMR", "similarity", "pairs expected", "pairs found", "mated below, %"},
 		Note: fmt.Sprintf("Searches are calibrated on any two different people of LFW's fitting half. Rates down to 1e-5 are counted, and lower "+
 			"ones follow a %s.\nThe table checks this on the other half. An FPIR of 1 %% among a million faces needs an FMR of 1e-8, which "+
 			"this data cannot confirm; twins and close relatives make the real tail heavier.\n"+
 			"The %d wrong labels of LFW in cmd/eval/faces/lfw-labels.txt (model-labelled) are corrected in both halves.",
 			calibrate.TailMethod, len(lfwCorrections()))}
-	for _, h := range all {
-		published := *h.match
-		published.Frozen = nil
-		for _, fmr := range []float64{1e-3, 1e-4, 1e-5, 1e-6, 1e-7, pack.DefaultFPIR / million} {
-			at, _ := published.SearchThreshold(fmr, 1)
-			t.Add(h.name, fmt.Sprintf("%.0e", fmr), fmt.Sprintf("%.4f", at), fmt.Sprintf("%.1f", fmr*float64(h.lfw.Pairs)),
-				strconv.Itoa(h.lfw.Count(at)), fmt.Sprintf("%.1f", 100*h.missed(at)))
-		}
+	for _, fmr := range []float64{1e-3, 1e-4, 1e-5, 1e-6, 1e-7, pack.DefaultFPIR / million} {
+		at, _ := h.match.SearchThreshold(fmr, 1)
+		t.Add(fmt.Sprintf("%.0e", fmr), fmt.Sprintf("%.4f", at), fmt.Sprintf("%.1f", fmr*float64(h.lfw.Pairs)),
+			strconv.Itoa(h.lfw.Count(at)), fmt.Sprintf("%.1f", 100*h.missed(at)))
 	}
 	return t
 }

@@ -17,6 +17,7 @@ import (
 	"gatehouse/cmd/eval/perception"
 	"gatehouse/engine"
 	"gatehouse/engine/document"
+	"gatehouse/engine/face"
 )
 
 // budgetStages returns the time budget of each stage and the total, in milliseconds. Including the upload, a
@@ -266,7 +267,10 @@ func selfieAlone(ctx context.Context, e *engine.Engine, data []byte) error {
 	if _, err := e.Faces.Embed(ctx, p, f); err != nil {
 		return err
 	}
-	if _, err := e.Faces.MeasureQuality(ctx, p, f); err != nil {
+	if _, err := face.MeasureQuality(p, f); err != nil {
+		return err
+	}
+	if _, err := e.Faces.AssessVisibility(ctx, p, f); err != nil {
 		return err
 	}
 	_, err = e.Faces.AssessLiveness(ctx, p, f)

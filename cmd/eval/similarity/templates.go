@@ -24,12 +24,15 @@ type Templates struct {
 // Of returns the vector of picture i.
 func (t *Templates) Of(i int) []float32 { return t.Vectors[i*t.Dim : (i+1)*t.Dim] }
 
-// CacheFile returns the cache path for templates, derived from the pack and the picture names.
-func CacheFile(p *pack.Pack, names []string) string {
+// CacheFile returns the cache path for templates, derived from the pack and the picture names. If the pictures are aligned
+// already, packs with the same recognisers share the file.
+func CacheFile(p *pack.Pack, names []string, aligned bool) string {
 	h := sha256.New()
 	fmt.Fprintln(h, p.RecogniserDigest())
-	for _, m := range slices.Concat(p.Find(pack.FaceDetect), p.Find(pack.FaceLandmarks)) {
-		fmt.Fprintln(h, m.SHA256)
+	for _, m := range slices.Concat(p.Find(pack.FaceDetect), p.Find(pack.FaceLandmarks), p.Find(pack.FaceMesh)) {
+		if !aligned {
+			fmt.Fprintln(h, m.SHA256)
+		}
 	}
 	for _, n := range names {
 		fmt.Fprintln(h, n)

@@ -61,7 +61,8 @@ func (s *benchmark) faceStages(ctx context.Context) []stage {
 			return err
 		}},
 		{"align and embed", func() error { _, err := faces.Embed(ctx, p, &f); return err }},
-		{"quality", func() error { _, err := faces.MeasureQuality(ctx, p, &f); return err }},
+		{"quality", func() error { _, err := face.MeasureQuality(p, &f); return err }},
+		{"visibility", func() error { _, err := faces.AssessVisibility(ctx, p, &f); return err }},
 		{"liveness", func() error { _, err := faces.AssessLiveness(ctx, p, &f); return err }},
 	}
 }

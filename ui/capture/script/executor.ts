@@ -71,7 +71,7 @@ function multiply(w: Float32Array, planes: Float32Array, bias: Float32Array, pix
   }
 }
 
-function convolve([input, w, bias]: Tensor[], { ints }: Operation): Tensor {
+function convolve([input, w, bias = zeros([w.dims[0]])]: Tensor[], { ints }: Operation): Tensor {
   const [[stride], [dilation], [groups], [channels, , kernel]] = [ints.strides, ints.dilations, ints.group, w.dims];
   const x = pad(input, ints.pads[0]);
   const [height, width] = x.dims.slice(2).map((side) => Math.floor((side - dilation * (kernel - 1) - 1) / stride) + 1);
@@ -82,6 +82,16 @@ function convolve([input, w, bias]: Tensor[], { ints }: Operation): Tensor {
     multiply(w.data, unfold(x, kernel, stride, dilation, height, width), bias.data, height * width, y.data);
   } else {
     throw new Error(`a convolution of shape ${w.dims} is not supported`);
+  }
+  return y;
+}
+
+/** Normalises each channel, with the default epsilon. */
+function normalise([x, scale, bias, mean, variance]: Tensor[]): Tensor {
+  const [y, plane] = [zeros(x.dims), x.dims[2] * x.dims[3]];
+  for (let c = 0, i = 0, v = x.data, out = y.data; c < x.dims[1]; c++) {
+    const factor = scale.data[c] / Math.sqrt(variance.data[c] + 1e-5);
+    for (const end = i + plane, offset = bias.data[c] - factor * mean.data[c]; i < end; i++) out[i] = factor * v[i] + offset;
   }
   return y;
 }
@@ -125,6 +135,7 @@ function transpose([{ dims: [, channels, height, width], data }]: Tensor[]): Ten
 
 const operators: Record<string, (inputs: Tensor[], operation: Operation) => Tensor> = {
   Add: elementwise((a, b) => a + b),
+  BatchNormalization: normalise,
   Concat: concat,
   Constant: (_, { value }) => value ?? zeros([]),
   Conv: convolve,

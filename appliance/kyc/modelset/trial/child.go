@@ -52,7 +52,7 @@ func (c child) run(ctx context.Context, in *bufio.Reader) (*Result, error) {
 	if err := gob.NewDecoder(in).Decode(&q); err != nil {
 		return nil, err
 	}
-	base, err := engine.Open(engine.Config{Runtime: onnx.Config{Workers: 1,
+	base, err := engine.Open(engine.Config{Decoders: func(name string) ([]byte, error) { return q.Assets[name], nil }, Runtime: onnx.Config{Workers: 1,
 		Runtime: onnx.Library{SOName: "libonnxruntime.so.1", Bytes: q.Assets[libONNX]},
 		Support: []onnx.Library{{SOName: libGCC, Bytes: q.Assets[libGCC]}, {SOName: libStdCxx, Bytes: q.Assets[libStdCxx]}}}})
 	if err != nil {
@@ -146,7 +146,10 @@ func (c child) exercise(ctx context.Context, base *engine.Engine, p *pack.Pack, 
 	if _, err := e.Faces.AssessLiveness(ctx, photo, &faces[0]); err != nil {
 		return err
 	}
-	if _, err := e.Faces.MeasureQuality(ctx, photo, &faces[0]); err != nil {
+	if _, err := face.MeasureQuality(photo, &faces[0]); err != nil {
+		return err
+	}
+	if _, err := e.Faces.AssessVisibility(ctx, photo, &faces[0]); err != nil {
 		return err
 	}
 	if err := checkTemplates(ctx, e.Faces, photo, &faces[0]); err != nil {

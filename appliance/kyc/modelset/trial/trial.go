@@ -17,6 +17,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"gatehouse/engine/pack"
 )
 
 // ErrMemory means that the pack needs more memory than the job allows.
@@ -83,7 +85,7 @@ type message struct {
 // Run tries a pack. Errors: *Rejection, ErrMemory, that of Write, the context's.
 func Run(ctx context.Context, j Job) (*Result, error) {
 	q := request{Assets: map[string][]byte{}, Size: j.Size, Memory: j.Memory}
-	for _, name := range []string{libGCC, libStdCxx, libONNX, portrait} {
+	for _, name := range []string{libGCC, libStdCxx, libONNX, portrait, pack.BuiltinFile} {
 		var err error
 		if q.Assets[name], err = j.Assets(name); err != nil {
 			return nil, err

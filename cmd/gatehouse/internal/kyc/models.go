@@ -53,7 +53,7 @@ retire. 'gatehouse models status' always shows the next one.
 Exit codes: 3 the pack is refused, or another migration has not ended.
 
 Example:
-  gatehouse models import gatehouse-default-2`,
+  gatehouse models import gatehouse-default-3`,
 			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 				sum := fs.String("sha256", "", "refuse the file unless it has this `HASH`")
 				key := cli.DefineIdempotencyKey(fs)
@@ -150,7 +150,7 @@ being searchable for good, so you must confirm their number with --lose-faces.
 'gatehouse models status' shows it.
 
 Example:
-  gatehouse models retire gatehouse-default-1`,
+  gatehouse models retire gatehouse-default-2`,
 			Flags: func(fs *flag.FlagSet) func(context.Context, *cli.Call, []string) error {
 				faces := fs.Uint64("lose-faces", 0, "accept that up to `N` faces stop being searchable")
 				key := cli.DefineIdempotencyKey(fs)

@@ -34,7 +34,8 @@ often two different people of the same group and sex reach it.`,
 		{
 			Name: "face embed", Args: "FILE…", Summary: "print the template of each picture's largest face", Flags: none(runFaceEmbed),
 			Manual: "\nPrints the face template: a unit vector computed by the model pack's face recognition\nmodels. Templates of different " +
-				"packs cannot be compared. With --models\ngatehouse-default-1 it prints the templates of releases 0.2.0 and 0.3.0.",
+				"packs cannot be compared. With --models\ngatehouse-default-1 it prints the templates of releases 0.2.0 and 0.3.0, and with\n" +
+				"gatehouse-default-2 those of 0.4.0.",
 		},
 	}
 }
@@ -48,8 +49,9 @@ type inspectResult struct {
 
 type inspectedFace struct {
 	face.Face
-	Quality  face.Quality  `json:"quality"`
-	Liveness face.Liveness `json:"liveness"`
+	Quality    face.Quality    `json:"quality"`
+	Liveness   face.Liveness   `json:"liveness"`
+	Visibility face.Visibility `json:"visibility"`
 }
 
 func runFaceInspect(ctx context.Context, c *cli.Call, files []string) error {
@@ -70,11 +72,17 @@ func runFaceInspect(ctx context.Context, c *cli.Call, files []string) error {
 		}
 		for _, f := range found {
 			one := inspectedFace{Face: f}
-			if one.Quality, err = e.Faces.MeasureQuality(ctx, p, &f); err != nil {
+			if one.Visibility, err = e.Faces.AssessVisibility(ctx, p, &f); err != nil {
+				return out, err
+			}
+			if one.Quality, err = face.MeasureQuality(p, &f); err != nil {
 				return out, err
 			}
 			if one.Liveness, err = e.Faces.AssessLiveness(ctx, p, &f); err != nil {
 				return out, err
+			}
+			if one.Visibility.Explains(one.Liveness.Defect) {
+				one.Liveness = one.Liveness.With(one.Visibility.Defect())
 			}
 			out.Faces = append(out.Faces, one)
 		}
@@ -88,6 +96,9 @@ func runFaceInspect(ctx context.Context, c *cli.Call, files []string) error {
 			for _, n := range face.QualityNames() {
 				q := f.Quality[n]
 				cli.WriteRow(&w, "  "+n, fmt.Sprintf("%.3g %s", q.Value, q.Unit), cli.FormatPassed(q.Passed))
+			}
+			for _, c := range f.Visibility {
+				cli.WriteRow(&w, "  "+c.Name, fmt.Sprintf("%.3g %s", c.Value, c.Unit), cli.FormatPassed(c.Passed))
 			}
 		}
 		fmt.Fprint(c.Out, w.String())

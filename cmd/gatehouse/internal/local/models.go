@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"slices"
 	"text/tabwriter"
 
 	"gatehouse/cmd/gatehouse/internal/cli"
@@ -21,8 +22,8 @@ func ModelCommands() []cli.Command {
 Prints the model pack in use: each model's task, hash, licence, origin and known
 limits ("unknown" if not known), and the calibration that turns scores into error
 rates, with the false match rate by group and sex. --models gatehouse-default-1
-selects the built-in pack of releases 0.2.0 and 0.3.0. A draft from
-'gatehouse models build' is listed too, and marked as uncalibrated.`,
+selects the built-in pack of releases 0.2.0 and 0.3.0, and gatehouse-default-2 that
+of 0.4.0. A draft from 'gatehouse models build' is listed too, and marked as uncalibrated.`,
 			Flags: func(*flag.FlagSet) func(context.Context, *cli.Call, []string) error { return runModelsList },
 		},
 		modelsVerifyCommand(),
@@ -92,7 +93,7 @@ func printCalibration(w io.Writer, c *pack.Calibration) {
 	fmt.Fprintln(w, "\nfalse matches at the match threshold, between people of the same group and sex")
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "  group\tsex\tpeople\tfalse matches\tper 1,000\t95 % interval")
-	for _, g := range m.Groups {
+	for _, g := range slices.Concat(m.Kinds, m.Groups) {
 		fmt.Fprintf(table, "  %s\t%s\t%d\t%d of %d\t%.1f\t%.1f to %.1f\n", cmp.Or(g.Group, "all"), cmp.Or(g.Sex, "both"),
 			g.People, g.FalseMatches, g.Pairs, 1000*g.Rate, 1000*g.Low, 1000*g.High)
 	}

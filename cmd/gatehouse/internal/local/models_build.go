@@ -95,6 +95,11 @@ func runModelsBuild(ctx context.Context, c *cli.Call, name, out string, force bo
 	if config.Pack.IsStarter() && r.Liveness == nil {
 		c.Warn("the pack has the liveness model of the starter pack, which rejects many live faces")
 	}
+	for _, m := range r.Models {
+		if m.Task.IsObsolete() {
+			c.Warn(fmt.Sprintf("the model %s was left out, because the face mesh does the task %s", m.Name, m.Task))
+		}
+	}
 	printBuiltPack(c, p, written)
 	return nil
 }

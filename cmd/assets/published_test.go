@@ -23,28 +23,29 @@ type livenessSite struct {
 	requests atomic.Int32
 }
 
-func newLivenessSite(t *testing.T, makers http.HandlerFunc) *livenessSite {
+func newLivenessSite(t *testing.T, answer http.HandlerFunc) *livenessSite {
 	s := &livenessSite{site: newSite(t)}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s.requests.Add(1)
-		makers(w, r)
+		answer(w, r)
 	}))
 	t.Cleanup(server.Close)
 	t.Setenv("MODELS", "")
 	t.Setenv("MODELS_URL", "")
-	s.lock.Artefacts[0].Files[0].StarterOnly = true
-	s.lock.Liveness = &livenessLock{
-		Package: "makers", Version: "1", URL: server.URL + "/models", Folder: "live", Starter: "starter.json",
+	s.lock.Artefacts[0].Files[0].Replaces = "makers"
+	s.lock.Published = []published{{
+		Package: "makers", Version: "1", makers: makers{URL: server.URL + "/models", Folder: "live"}, Fallback: "starter.json",
 		Files: []lockedFile{{Path: "live.pth", Bytes: int64(len(livenessWeights)), SHA256: sha([]byte(livenessWeights)),
 			Licence: "MIT", Becomes: []string{"default.pack/live.bin"}}},
-	}
+	}}
 	model := func(file string) string {
 		return fmt.Sprintf(`{"name": "live", "file": %q, "task": "face-liveness", "outputs": ["y"],
 			"input": {"name": "x", "layout": "nchw", "colour": "grey", "mean": [0], "std": [1]},
 			"licence": {"file": "licence.txt", "spdx": "MIT"}, "provenance": {"upstream": "test", "training_data": "none"}}`, file)
 	}
 	s.write("pack.json", `{"format": 1, "id": "default", "version": "1", "models": [`+model("live.bin")+`], "calibration": {"file": "calibration.json"}}`)
-	s.write("starter.json", `{"model": `+model("model.bin")+`, "calibration": {"threshold_live": 0.5, "threshold_attack": 0.3}}`)
+	s.write("starter.json", `{"warning": "building 'starter'", "id": "starter", "model": `+model("model.bin")+`,
+		"liveness": {"threshold_live": 0.5, "threshold_attack": 0.3}}`)
 	s.write("calibration.json", `{"liveness": {"threshold_live": 0.7, "threshold_attack": 0.3}, "match": {"embedding_id": "e", "data_set": "d",
 		"safety_factor": 1, "fmr": [{"score": 0.1, "rate": 0.1}, {"score": 0.2, "rate": 0.01}]}}`)
 	return s
@@ -124,10 +125,18 @@ func TestFailedDownloadIsSaidInOneLine(t *testing.T) {
 		s := newLivenessSite(t, makers)
 		var said strings.Builder
 		log := func(format string, args ...any) { fmt.Fprintf(&said, format+"\n", args...) }
-		err := s.lock.resolveLiveness(t.Context(), modelSource{url: s.lock.Liveness.URL, cache: cache{t.TempDir(), log}})
+		err := s.lock.resolvePublished(t.Context(), modelSource{cache: cache{t.TempDir(), log}}, s.root)
 		line := said.String()
-		if err != nil || !s.lock.starter || strings.Count(line, "\n") != 1 || !strings.Contains(line, "'starter'") || !strings.Contains(line, want) {
+		if err != nil || len(s.lock.fallbacks) != 1 || strings.Count(line, "\n") != 1 || !strings.Contains(line, "'starter'") || !strings.Contains(line, want) {
 			t.Errorf("said %q, %v; want one line with %q", line, err, want)
 		}
+	}
+}
+
+func TestModelWithoutFallbackIsNeeded(t *testing.T) {
+	s := newLivenessSite(t, http.NotFound)
+	s.lock.Published[0].Fallback = ""
+	if err := s.run(); !errors.Is(err, errUnavailable) || !strings.Contains(err.Error(), "/models/live.pth into the folder live of MODELS") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,36 +14,32 @@ import (
 	"time"
 )
 
-// livenessLock pins the liveness models. No package carries them, so they come from a
-// folder or from their makers, and a build may have to do without them.
-type livenessLock struct {
+// published pins models that no package carries, so that they come from a folder or from their makers.
+type published struct {
 	Package string `json:"package"`
 	Version string `json:"version"`
-	// URL is the makers' folder that holds the files.
-	URL string `json:"url"`
-	// Folder is the subfolder of --models that holds the files.
-	Folder string       `json:"folder"`
-	Files  []lockedFile `json:"files"`
+	makers
+	Files []lockedFile `json:"files"`
 	// Own lists the repository's files that ship with the models: their licence.
 	Own []ownFile `json:"own"`
-	// Starter is the repository's file that says what replaces the models.
-	Starter string `json:"starter"`
+	// Fallback is the repository's file that says what replaces the models. Without one, a build needs them.
+	Fallback string `json:"fallback,omitempty"`
 }
 
-func (l *livenessLock) check() error {
-	if l.Package == "" || l.Version == "" || l.URL == "" || !filepath.IsLocal(l.Folder) || !filepath.IsLocal(l.Starter) {
-		return errors.New("liveness: package, version, url, folder and starter are needed")
+func (p *published) check() error {
+	if p.Package == "" || p.Version == "" || p.URL == "" || !filepath.IsLocal(p.Folder) || p.Fallback != "" && !filepath.IsLocal(p.Fallback) {
+		return fmt.Errorf("published %q: package, version, url and folder are needed", p.Package)
 	}
-	for i := range l.Files {
-		f := &l.Files[i]
+	for i := range p.Files {
+		f := &p.Files[i]
 		if f.Path != filepath.Base(f.Path) {
-			return fmt.Errorf("liveness: %q is not a file name", f.Path)
+			return fmt.Errorf("%s: %q is not a file name", p.Package, f.Path)
 		}
 		if err := f.check(); err != nil {
-			return fmt.Errorf("liveness: %s: %w", f.Path, err)
+			return fmt.Errorf("%s: %s: %w", p.Package, f.Path, err)
 		}
 	}
-	return checkOwn(l.Own)
+	return checkOwn(p.Own)
 }
 
 // errUnavailable means that the build must do without the makers' files.
@@ -51,28 +48,30 @@ var errUnavailable = errors.New("the makers' files are not available")
 // noDownload is the value of --models-url that forbids the download.
 const noDownload = "off"
 
-// A build without a network must not be held up: the server has answerTimeout to
-// answer, and downloadTimeout to send a file of up to 11 MB.
+// A build without a network must not be held up: the server has answerTimeout to answer, unless the build cannot do
+// without the file, and downloadTimeout to send it.
 const (
 	answerTimeout   = 4 * time.Second
-	downloadTimeout = 30 * time.Second
+	downloadTimeout = 5 * time.Minute
 )
 
 // modelSource says where to look for models that their makers publish.
 type modelSource struct {
-	folder string // empty for none
-	url    string // noDownload for none
-	cache  cache
+	folder  string // empty for none
+	url     string // replaces the makers' address; noDownload for none
+	patient bool
+	cache   cache
 }
 
 // load returns the verified contents of the files, in the lock's order. The error wraps errUnavailable if a
 // file cannot be obtained. A file on disk that does not match the lock is a different error, which stops the
 // build.
-func (s modelSource) load(ctx context.Context, subfolder string, files []lockedFile) ([][]byte, error) {
+func (s modelSource) load(ctx context.Context, m makers, files []lockedFile) ([][]byte, error) {
+	s.url = cmp.Or(s.url, m.URL)
 	var all [][]byte
 	for i := range files {
 		f := &files[i]
-		b, err := s.read(subfolder, f)
+		b, err := s.read(m.Folder, f)
 		if errors.Is(err, fs.ErrNotExist) {
 			b, err = s.download(ctx, f)
 		}
@@ -112,7 +111,11 @@ func (s modelSource) download(ctx context.Context, f *lockedFile) ([]byte, error
 	if s.url == noDownload {
 		return nil, fmt.Errorf("%w (not in MODELS=%s, download is off)", errUnavailable, s.folder)
 	}
-	b, err := httpGet(ctx, strings.TrimSuffix(s.url, "/")+"/"+f.Path, f.Bytes)
+	wait := answerTimeout
+	if s.patient {
+		wait = downloadTimeout
+	}
+	b, err := httpGet(ctx, strings.TrimSuffix(s.url, "/")+"/"+f.Path, f.Bytes, wait)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -126,14 +129,14 @@ func (s modelSource) download(ctx context.Context, f *lockedFile) ([]byte, error
 }
 
 // httpGet returns the body at url, cut off one byte after limit.
-func httpGet(ctx context.Context, url string, limit int64) ([]byte, error) {
+func httpGet(ctx context.Context, url string, limit int64, wait time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, err
 	}
-	silence := time.AfterFunc(answerTimeout, func() { cancel(fmt.Errorf("no answer in %v", answerTimeout)) })
+	silence := time.AfterFunc(wait, func() { cancel(fmt.Errorf("no answer in %v", wait)) })
 	resp, err := (&http.Client{Timeout: downloadTimeout}).Do(req)
 	silence.Stop()
 	if err != nil {
@@ -146,24 +149,32 @@ func httpGet(ctx context.Context, url string, limit int64) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(resp.Body, limit+1))
 }
 
-// resolveLiveness decides which pack is built. It adds the liveness models to the lock as
-// an artefact that needs no fetching or, if they are not available, selects the starter
-// pack and says so.
-func (l *lock) resolveLiveness(ctx context.Context, s modelSource) error {
-	contents, err := s.load(ctx, l.Liveness.Folder, l.Liveness.Files)
-	if errors.Is(err, errUnavailable) {
-		s.cache.log("building the model pack 'starter', whose liveness check refuses many live faces: %v", err)
-		l.starter = true
-		return nil
+// resolvePublished decides which pack is built. It adds the published models to the lock as artefacts that need no
+// fetching. For those that are not available it selects their fallback, and says so. root is the lock's folder.
+func (l *lock) resolvePublished(ctx context.Context, s modelSource, root string) error {
+	for _, p := range l.Published {
+		s.patient = p.Fallback == ""
+		contents, err := s.load(ctx, p.makers, p.Files)
+		switch {
+		case err == nil:
+			l.Artefacts = append(l.Artefacts, artefact{Package: p.Package, Version: p.Version, Files: p.Files, contents: contents})
+			l.Own = append(l.Own, p.Own...)
+			for i := range l.Artefacts {
+				a := &l.Artefacts[i]
+				a.Files = slices.DeleteFunc(a.Files, func(f lockedFile) bool { return f.Replaces == p.Package })
+			}
+		case !errors.Is(err, errUnavailable):
+			return err
+		case p.Fallback == "":
+			return fmt.Errorf("%s: %w; put %s/%s into the folder %s of MODELS", p.Package, err, p.URL, p.Files[0].Path, p.Folder)
+		default:
+			f, readErr := readFallback(filepath.Join(root, p.Fallback))
+			if readErr != nil {
+				return readErr
+			}
+			s.cache.log("%s: %v", f.Warning, err)
+			l.fallbacks = append(l.fallbacks, f)
+		}
 	}
-	if err != nil {
-		return err
-	}
-	for i := range l.Artefacts {
-		a := &l.Artefacts[i]
-		a.Files = slices.DeleteFunc(a.Files, func(f lockedFile) bool { return f.StarterOnly })
-	}
-	l.Artefacts = append(l.Artefacts, artefact{Package: l.Liveness.Package, Version: l.Liveness.Version, Files: l.Liveness.Files, contents: contents})
-	l.Own = append(l.Own, l.Liveness.Own...)
 	return nil
 }
