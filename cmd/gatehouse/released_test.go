@@ -135,5 +135,8 @@ func TestDirectoryOfVersion5(t *testing.T) {
 	}
 	saved(t, other.profile("staff"), text)
 	hasSelfies(other, "staff", 1)
+	if o := other.as(t, "admin", "models", "status"); !strings.Contains(o.stdout, "gatehouse-default-2") {
+		t.Errorf("the cluster has not taken over the tenant's pack: %+v", o)
+	}
 	other.stop(t)
 }

@@ -1022,6 +1022,7 @@ type BeginImport struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`       // that it gets
 	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"` // that exported it
 	File          []byte                 `protobuf:"bytes,4,opt,name=file,proto3" json:"file,omitempty"`       // SHA-256 of the export's manifest
+	Pack          *ModelPack             `protobuf:"bytes,5,opt,name=pack,proto3" json:"pack,omitempty"`       // the built-in pack of the tenant's faces, which a cluster without faces takes over
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1080,6 +1081,13 @@ func (x *BeginImport) GetCluster() string {
 func (x *BeginImport) GetFile() []byte {
 	if x != nil {
 		return x.File
+	}
+	return nil
+}
+
+func (x *BeginImport) GetPack() *ModelPack {
+	if x != nil {
+		return x.Pack
 	}
 	return nil
 }
@@ -1365,6 +1373,7 @@ type TenantImport struct {
 	Serial        uint64                 `protobuf:"varint,12,opt,name=serial,proto3" json:"serial,omitempty"`  // the newest entry of the source that a row refers to
 	Table         string                 `protobuf:"bytes,13,opt,name=table,proto3" json:"table,omitempty"`     // of an abandoned import: in which the purge of its rows goes on
 	From          []byte                 `protobuf:"bytes,14,opt,name=from,proto3" json:"from,omitempty"`       // and at which key
+	Pack          *ModelPack             `protobuf:"bytes,15,opt,name=pack,proto3" json:"pack,omitempty"`       // which the cluster takes over when the import finishes
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1493,6 +1502,13 @@ func (x *TenantImport) GetTable() string {
 func (x *TenantImport) GetFrom() []byte {
 	if x != nil {
 		return x.From
+	}
+	return nil
+}
+
+func (x *TenantImport) GetPack() *ModelPack {
+	if x != nil {
+		return x.Pack
 	}
 	return nil
 }
@@ -17733,12 +17749,13 @@ const file_command_proto_rawDesc = "" +
 	"\x05admin\x18\x03 \x01(\v2\x19.gatehouse.command.ClientR\x05admin\"r\n" +
 	"\fCreateTenant\x121\n" +
 	"\x06tenant\x18\x01 \x01(\v2\x19.gatehouse.command.TenantR\x06tenant\x12/\n" +
-	"\x05admin\x18\x02 \x01(\v2\x19.gatehouse.command.ClientR\x05admin\"g\n" +
+	"\x05admin\x18\x02 \x01(\v2\x19.gatehouse.command.ClientR\x05admin\"\x99\x01\n" +
 	"\vBeginImport\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
 	"\acluster\x18\x03 \x01(\tR\acluster\x12\x12\n" +
-	"\x04file\x18\x04 \x01(\fR\x04file\"\xb2\x01\n" +
+	"\x04file\x18\x04 \x01(\fR\x04file\x120\n" +
+	"\x04pack\x18\x05 \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\"\xb2\x01\n" +
 	"\n" +
 	"ImportRows\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
@@ -17758,7 +17775,7 @@ const file_command_proto_rawDesc = "" +
 	"\x06digest\x18\x04 \x01(\fR\x06digest\"A\n" +
 	"\rAbandonImport\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x18\n" +
-	"\aattempt\x18\x02 \x01(\x04R\aattempt\"\xf0\x02\n" +
+	"\aattempt\x18\x02 \x01(\x04R\aattempt\"\xa2\x03\n" +
 	"\fTenantImport\x12\x16\n" +
 	"\x06tenant\x18\x01 \x01(\tR\x06tenant\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -17775,7 +17792,8 @@ const file_command_proto_rawDesc = "" +
 	"\apartial\x18\v \x01(\fR\apartial\x12\x16\n" +
 	"\x06serial\x18\f \x01(\x04R\x06serial\x12\x14\n" +
 	"\x05table\x18\r \x01(\tR\x05table\x12\x12\n" +
-	"\x04from\x18\x0e \x01(\fR\x04from\"\x96\x01\n" +
+	"\x04from\x18\x0e \x01(\fR\x04from\x120\n" +
+	"\x04pack\x18\x0f \x01(\v2\x1c.gatehouse.command.ModelPackR\x04pack\"\x96\x01\n" +
 	"\fTenantOrigin\x122\n" +
 	"\x04logs\x18\x01 \x03(\v2\x1e.gatehouse.command.ImportedLogR\x04logs\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x13\n" +
@@ -19594,189 +19612,191 @@ var file_command_proto_depIdxs = []int32{
 	127, // 8: gatehouse.command.Setup.admin:type_name -> gatehouse.command.Client
 	126, // 9: gatehouse.command.CreateTenant.tenant:type_name -> gatehouse.command.Tenant
 	127, // 10: gatehouse.command.CreateTenant.admin:type_name -> gatehouse.command.Client
-	10,  // 11: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
-	126, // 12: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
-	2,   // 13: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
-	15,  // 14: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
-	127, // 15: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
-	139, // 16: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
-	129, // 17: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
-	140, // 18: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
-	24,  // 19: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
-	140, // 20: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
-	230, // 21: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
-	141, // 22: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
-	142, // 23: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
-	173, // 24: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
-	32,  // 25: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
-	30,  // 26: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
-	99,  // 27: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
-	101, // 28: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
-	231, // 29: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
-	32,  // 30: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
-	167, // 31: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
-	101, // 32: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
-	32,  // 33: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
-	173, // 34: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
-	99,  // 35: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
-	232, // 36: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
-	45,  // 37: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
-	159, // 38: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
-	129, // 39: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
-	142, // 40: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
-	162, // 41: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
-	163, // 42: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
-	56,  // 43: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
-	164, // 44: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
-	165, // 45: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
-	166, // 46: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
-	167, // 47: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
-	168, // 48: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
-	68,  // 49: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
-	177, // 50: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
-	178, // 51: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
-	73,  // 52: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
-	179, // 53: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
-	210, // 54: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
-	217, // 55: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
-	81,  // 56: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
-	129, // 57: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
-	2,   // 58: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
-	2,   // 59: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
-	82,  // 60: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
-	94,  // 61: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
-	89,  // 62: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
-	2,   // 63: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
-	2,   // 64: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
-	91,  // 65: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
-	91,  // 66: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
-	91,  // 67: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
-	2,   // 68: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
-	2,   // 69: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
-	225, // 70: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
-	129, // 71: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
-	221, // 72: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 73: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
-	99,  // 74: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
-	227, // 75: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
-	223, // 76: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
-	223, // 77: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
-	173, // 78: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
-	105, // 79: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	106, // 80: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
-	105, // 81: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
-	223, // 82: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
-	32,  // 83: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
-	173, // 84: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
-	110, // 85: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
-	32,  // 86: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
-	173, // 87: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
-	129, // 88: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
-	223, // 89: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
-	130, // 90: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
-	114, // 91: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
-	120, // 92: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
-	124, // 93: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
-	160, // 94: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
-	14,  // 95: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
-	82,  // 96: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
-	212, // 97: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
-	94,  // 98: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
-	89,  // 99: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
-	92,  // 100: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
-	93,  // 101: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
-	182, // 102: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
-	128, // 103: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
-	81,  // 104: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
-	81,  // 105: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
-	20,  // 106: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
-	128, // 107: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
-	128, // 108: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
-	131, // 109: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
-	132, // 110: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
-	133, // 111: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
-	133, // 112: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
-	140, // 113: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
-	134, // 114: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
-	24,  // 115: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
-	148, // 116: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
-	144, // 117: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
-	148, // 118: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
-	147, // 119: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
-	147, // 120: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
-	149, // 121: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
-	149, // 122: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
-	2,   // 123: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
-	149, // 124: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
-	149, // 125: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
-	152, // 126: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
-	153, // 127: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
-	156, // 128: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
-	156, // 129: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
-	156, // 130: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
-	0,   // 131: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
-	167, // 132: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
-	170, // 133: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
-	168, // 134: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
-	173, // 135: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
-	2,   // 136: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
-	175, // 137: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
-	140, // 138: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
-	175, // 139: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
-	2,   // 140: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
-	167, // 141: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
-	128, // 142: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
-	183, // 143: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
-	182, // 144: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
-	127, // 145: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
-	183, // 146: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
-	187, // 147: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
-	187, // 148: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
-	186, // 149: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
-	192, // 150: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
-	200, // 151: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
-	199, // 152: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
-	2,   // 153: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
-	2,   // 154: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
-	201, // 155: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
-	203, // 156: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
-	203, // 157: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
-	203, // 158: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
-	2,   // 159: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
-	2,   // 160: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
-	208, // 161: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
-	2,   // 162: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
-	2,   // 163: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
-	169, // 164: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
-	211, // 165: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
-	170, // 166: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
-	2,   // 167: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
-	2,   // 168: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
-	216, // 169: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
-	215, // 170: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
-	2,   // 171: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
-	225, // 172: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
-	225, // 173: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
-	225, // 174: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
-	222, // 175: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
-	221, // 176: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
-	216, // 177: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
-	220, // 178: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
-	173, // 179: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
-	226, // 180: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
-	2,   // 181: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
-	2,   // 182: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
-	221, // 183: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
-	2,   // 184: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
-	216, // 185: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
-	233, // 186: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
-	233, // 187: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
-	233, // 188: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
-	189, // [189:189] is the sub-list for method output_type
-	189, // [189:189] is the sub-list for method input_type
-	189, // [189:189] is the sub-list for extension type_name
-	186, // [186:189] is the sub-list for extension extendee
-	0,   // [0:186] is the sub-list for field type_name
+	149, // 11: gatehouse.command.BeginImport.pack:type_name -> gatehouse.command.ModelPack
+	10,  // 12: gatehouse.command.ImportRows.rows:type_name -> gatehouse.command.ImportedRow
+	126, // 13: gatehouse.command.FinishImport.tenant:type_name -> gatehouse.command.Tenant
+	2,   // 14: gatehouse.command.TenantImport.by:type_name -> gatehouse.command.Actor
+	149, // 15: gatehouse.command.TenantImport.pack:type_name -> gatehouse.command.ModelPack
+	15,  // 16: gatehouse.command.TenantOrigin.logs:type_name -> gatehouse.command.ImportedLog
+	127, // 17: gatehouse.command.CreateClient.client:type_name -> gatehouse.command.Client
+	139, // 18: gatehouse.command.CreateSession.session:type_name -> gatehouse.command.Session
+	129, // 19: gatehouse.command.CreateSession.subject:type_name -> gatehouse.command.Subject
+	140, // 20: gatehouse.command.AddEvidence.evidence:type_name -> gatehouse.command.Evidence
+	24,  // 21: gatehouse.command.AdvanceChallenge.challenge:type_name -> gatehouse.command.Challenge
+	140, // 22: gatehouse.command.AdvanceChallenge.frames:type_name -> gatehouse.command.Evidence
+	230, // 23: gatehouse.command.Observation.score_bins:type_name -> gatehouse.command.Observation.ScoreBinsEntry
+	141, // 24: gatehouse.command.Complete.result:type_name -> gatehouse.command.Result
+	142, // 25: gatehouse.command.Complete.template:type_name -> gatehouse.command.Template
+	173, // 26: gatehouse.command.Complete.triage:type_name -> gatehouse.command.Triage
+	32,  // 27: gatehouse.command.Complete.screened:type_name -> gatehouse.command.Screened
+	30,  // 28: gatehouse.command.Complete.observed:type_name -> gatehouse.command.Observation
+	99,  // 29: gatehouse.command.Complete.alerts:type_name -> gatehouse.command.ScreeningRecord
+	101, // 30: gatehouse.command.Complete.delisted:type_name -> gatehouse.command.EntryRef
+	231, // 31: gatehouse.command.Return.retakes:type_name -> gatehouse.command.Return.RetakesEntry
+	32,  // 32: gatehouse.command.DecideCase.screened:type_name -> gatehouse.command.Screened
+	167, // 33: gatehouse.command.DecideCase.location:type_name -> gatehouse.command.Location
+	101, // 34: gatehouse.command.DecideCase.delisted:type_name -> gatehouse.command.EntryRef
+	32,  // 35: gatehouse.command.EnterIdentity.screened:type_name -> gatehouse.command.Screened
+	173, // 36: gatehouse.command.EnterIdentity.triage:type_name -> gatehouse.command.Triage
+	99,  // 37: gatehouse.command.EnterIdentity.alerts:type_name -> gatehouse.command.ScreeningRecord
+	232, // 38: gatehouse.command.RetakeCase.retakes:type_name -> gatehouse.command.RetakeCase.RetakesEntry
+	45,  // 39: gatehouse.command.Tick.probe:type_name -> gatehouse.command.Probe
+	159, // 40: gatehouse.command.Block.blocked:type_name -> gatehouse.command.Blocked
+	129, // 41: gatehouse.command.Block.subject:type_name -> gatehouse.command.Subject
+	142, // 42: gatehouse.command.Block.template:type_name -> gatehouse.command.Template
+	162, // 43: gatehouse.command.Cosign.cosignature:type_name -> gatehouse.command.Cosignature
+	163, // 44: gatehouse.command.SetAuthority.authority:type_name -> gatehouse.command.Authority
+	56,  // 45: gatehouse.command.StartEpoch.beyond:type_name -> gatehouse.command.Signed
+	164, // 46: gatehouse.command.SetRing.ring:type_name -> gatehouse.command.Ring
+	165, // 47: gatehouse.command.Invite.invitation:type_name -> gatehouse.command.Invitation
+	166, // 48: gatehouse.command.Join.member:type_name -> gatehouse.command.Member
+	167, // 49: gatehouse.command.ChangeMember.location:type_name -> gatehouse.command.Location
+	168, // 50: gatehouse.command.AddWebhook.webhook:type_name -> gatehouse.command.Webhook
+	68,  // 51: gatehouse.command.SettleNotices.settled:type_name -> gatehouse.command.Settled
+	177, // 52: gatehouse.command.SaveUser.user:type_name -> gatehouse.command.User
+	178, // 53: gatehouse.command.SaveUser.login:type_name -> gatehouse.command.Login
+	73,  // 54: gatehouse.command.NoteLogins.seen:type_name -> gatehouse.command.Seen
+	179, // 55: gatehouse.command.SetProvider.provider:type_name -> gatehouse.command.Provider
+	210, // 56: gatehouse.command.ChangePolicy.policy:type_name -> gatehouse.command.Policy
+	217, // 57: gatehouse.command.SetQuota.quota:type_name -> gatehouse.command.Quota
+	81,  // 58: gatehouse.command.ProposeTrust.version:type_name -> gatehouse.command.TrustVersion
+	129, // 59: gatehouse.command.ProposeTrust.subject:type_name -> gatehouse.command.Subject
+	2,   // 60: gatehouse.command.TrustVersion.by:type_name -> gatehouse.command.Actor
+	2,   // 61: gatehouse.command.TrustVersion.approved_by:type_name -> gatehouse.command.Actor
+	82,  // 62: gatehouse.command.SetTenantKey.hsm_key:type_name -> gatehouse.command.HSMKey
+	94,  // 63: gatehouse.command.SetTariff.tariff:type_name -> gatehouse.command.Tariff
+	89,  // 64: gatehouse.command.RequestTenantAction.request:type_name -> gatehouse.command.TenantRequest
+	2,   // 65: gatehouse.command.TenantRequest.by:type_name -> gatehouse.command.Actor
+	2,   // 66: gatehouse.command.TenantRequest.approved_by:type_name -> gatehouse.command.Actor
+	91,  // 67: gatehouse.command.RecordExport.start:type_name -> gatehouse.command.ExportPoint
+	91,  // 68: gatehouse.command.TenantExport.first:type_name -> gatehouse.command.ExportPoint
+	91,  // 69: gatehouse.command.TenantExport.last:type_name -> gatehouse.command.ExportPoint
+	2,   // 70: gatehouse.command.TenantDeletion.requested_by:type_name -> gatehouse.command.Actor
+	2,   // 71: gatehouse.command.TenantDeletion.approved_by:type_name -> gatehouse.command.Actor
+	225, // 72: gatehouse.command.ImportList.version:type_name -> gatehouse.command.ListVersion
+	129, // 73: gatehouse.command.ImportList.subject:type_name -> gatehouse.command.Subject
+	221, // 74: gatehouse.command.UndoList.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 75: gatehouse.command.ScreeningRecord.by:type_name -> gatehouse.command.Actor
+	99,  // 76: gatehouse.command.JudgeHits.hits:type_name -> gatehouse.command.ScreeningRecord
+	227, // 77: gatehouse.command.JudgeHit.judgement:type_name -> gatehouse.command.Judgement
+	223, // 78: gatehouse.command.RepeatScreening.raised:type_name -> gatehouse.command.Raised
+	223, // 79: gatehouse.command.RepeatScreening.withdrawn:type_name -> gatehouse.command.Raised
+	173, // 80: gatehouse.command.RepeatScreening.triage:type_name -> gatehouse.command.Triage
+	105, // 81: gatehouse.command.FullRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	106, // 82: gatehouse.command.RescreeningPreview.counts:type_name -> gatehouse.command.AlertCount
+	105, // 83: gatehouse.command.AdvanceRescreening.preview:type_name -> gatehouse.command.RescreeningPreview
+	223, // 84: gatehouse.command.AdvanceRescreening.raised:type_name -> gatehouse.command.Raised
+	32,  // 85: gatehouse.command.AdvanceRescreening.screened:type_name -> gatehouse.command.Screened
+	173, // 86: gatehouse.command.AdvanceRescreening.triage:type_name -> gatehouse.command.Triage
+	110, // 87: gatehouse.command.MonitorCustomers.customers:type_name -> gatehouse.command.MonitoredCustomer
+	32,  // 88: gatehouse.command.MonitorCustomers.screened:type_name -> gatehouse.command.Screened
+	173, // 89: gatehouse.command.MonitorCustomers.triage:type_name -> gatehouse.command.Triage
+	129, // 90: gatehouse.command.MonitoredCustomer.subject:type_name -> gatehouse.command.Subject
+	223, // 91: gatehouse.command.MonitoredCustomer.raised:type_name -> gatehouse.command.Raised
+	130, // 92: gatehouse.command.RenewShards.renewal:type_name -> gatehouse.command.Renewal
+	114, // 93: gatehouse.command.RewrapSubjects.subjects:type_name -> gatehouse.command.Rewrapped
+	120, // 94: gatehouse.command.HSMLogins.tokens:type_name -> gatehouse.command.TokenLogins
+	124, // 95: gatehouse.command.Reseal.rows:type_name -> gatehouse.command.Resealed
+	160, // 96: gatehouse.command.Answer.replay:type_name -> gatehouse.command.Replay
+	14,  // 97: gatehouse.command.Tenant.imported:type_name -> gatehouse.command.TenantOrigin
+	82,  // 98: gatehouse.command.Tenant.hsm_key:type_name -> gatehouse.command.HSMKey
+	212, // 99: gatehouse.command.Tenant.connectors:type_name -> gatehouse.command.ConnectorSecrets
+	94,  // 100: gatehouse.command.Tenant.tariff:type_name -> gatehouse.command.Tariff
+	89,  // 101: gatehouse.command.Tenant.requests:type_name -> gatehouse.command.TenantRequest
+	92,  // 102: gatehouse.command.Tenant.exports:type_name -> gatehouse.command.TenantExport
+	93,  // 103: gatehouse.command.Tenant.deletion:type_name -> gatehouse.command.TenantDeletion
+	182, // 104: gatehouse.command.Tenant.token_issuer:type_name -> gatehouse.command.TokenIssuer
+	128, // 105: gatehouse.command.Tenant.token_issuer_set_by:type_name -> gatehouse.command.Issuer
+	81,  // 106: gatehouse.command.Tenant.trust:type_name -> gatehouse.command.TrustVersion
+	81,  // 107: gatehouse.command.Tenant.trust_waiting:type_name -> gatehouse.command.TrustVersion
+	20,  // 108: gatehouse.command.Client.old_keys:type_name -> gatehouse.command.OldKey
+	128, // 109: gatehouse.command.Client.rotated_by:type_name -> gatehouse.command.Issuer
+	128, // 110: gatehouse.command.Client.issuer:type_name -> gatehouse.command.Issuer
+	131, // 111: gatehouse.command.Renewal.shards:type_name -> gatehouse.command.Shards
+	132, // 112: gatehouse.command.Renewal.wiped:type_name -> gatehouse.command.Wiped
+	133, // 113: gatehouse.command.ChangeTicket.consent:type_name -> gatehouse.command.Consent
+	133, // 114: gatehouse.command.Session.consent:type_name -> gatehouse.command.Consent
+	140, // 115: gatehouse.command.Session.evidence:type_name -> gatehouse.command.Evidence
+	134, // 116: gatehouse.command.Session.ticket:type_name -> gatehouse.command.Ticket
+	24,  // 117: gatehouse.command.Session.challenge:type_name -> gatehouse.command.Challenge
+	148, // 118: gatehouse.command.Template.second:type_name -> gatehouse.command.Embedding
+	144, // 119: gatehouse.command.RecomputeTemplates.faces:type_name -> gatehouse.command.Recomputed
+	148, // 120: gatehouse.command.Recomputed.templates:type_name -> gatehouse.command.Embedding
+	147, // 121: gatehouse.command.Recomputation.sessions:type_name -> gatehouse.command.FaceCounts
+	147, // 122: gatehouse.command.Recomputation.blocklist:type_name -> gatehouse.command.FaceCounts
+	149, // 123: gatehouse.command.ImportPack.pack:type_name -> gatehouse.command.ModelPack
+	149, // 124: gatehouse.command.ImportPack.active:type_name -> gatehouse.command.ModelPack
+	2,   // 125: gatehouse.command.ModelProposal.by:type_name -> gatehouse.command.Actor
+	149, // 126: gatehouse.command.Models.active:type_name -> gatehouse.command.ModelPack
+	149, // 127: gatehouse.command.Models.other:type_name -> gatehouse.command.ModelPack
+	152, // 128: gatehouse.command.Models.proposal:type_name -> gatehouse.command.ModelProposal
+	153, // 129: gatehouse.command.Models.rollback:type_name -> gatehouse.command.ModelRollback
+	156, // 130: gatehouse.command.RecordTrial.counts:type_name -> gatehouse.command.TrialCount
+	156, // 131: gatehouse.command.Trial.shadow:type_name -> gatehouse.command.TrialCount
+	156, // 132: gatehouse.command.Trial.canary:type_name -> gatehouse.command.TrialCount
+	0,   // 133: gatehouse.command.Replay.type:type_name -> gatehouse.command.Type
+	167, // 134: gatehouse.command.Member.location:type_name -> gatehouse.command.Location
+	170, // 135: gatehouse.command.Webhook.secrets:type_name -> gatehouse.command.Secret
+	168, // 136: gatehouse.command.Webhooks.all:type_name -> gatehouse.command.Webhook
+	173, // 137: gatehouse.command.Case.triage:type_name -> gatehouse.command.Triage
+	2,   // 138: gatehouse.command.Case.holder:type_name -> gatehouse.command.Actor
+	175, // 139: gatehouse.command.Case.steps:type_name -> gatehouse.command.Step
+	140, // 140: gatehouse.command.Case.earlier:type_name -> gatehouse.command.Evidence
+	175, // 141: gatehouse.command.Case.comments:type_name -> gatehouse.command.Step
+	2,   // 142: gatehouse.command.Step.by:type_name -> gatehouse.command.Actor
+	167, // 143: gatehouse.command.Step.location:type_name -> gatehouse.command.Location
+	128, // 144: gatehouse.command.User.issuers:type_name -> gatehouse.command.Issuer
+	183, // 145: gatehouse.command.Provider.groups:type_name -> gatehouse.command.Group
+	182, // 146: gatehouse.command.SetTokenIssuer.issuer:type_name -> gatehouse.command.TokenIssuer
+	127, // 147: gatehouse.command.EnrolTokenClient.client:type_name -> gatehouse.command.Client
+	183, // 148: gatehouse.command.TokenIssuer.roles:type_name -> gatehouse.command.Group
+	187, // 149: gatehouse.command.SetTier.target:type_name -> gatehouse.command.TierTarget
+	187, // 150: gatehouse.command.Tier.targets:type_name -> gatehouse.command.TierTarget
+	186, // 151: gatehouse.command.Tier.abandoned:type_name -> gatehouse.command.AbandonedTier
+	192, // 152: gatehouse.command.Standbys.all:type_name -> gatehouse.command.Standby
+	200, // 153: gatehouse.command.SetBackup.backup:type_name -> gatehouse.command.Backup
+	199, // 154: gatehouse.command.PermitBackup.proposal:type_name -> gatehouse.command.BackupProposal
+	2,   // 155: gatehouse.command.BackupProposal.by:type_name -> gatehouse.command.Actor
+	2,   // 156: gatehouse.command.BackupProposal.approved_by:type_name -> gatehouse.command.Actor
+	201, // 157: gatehouse.command.RetiredBackups.all:type_name -> gatehouse.command.RetiredBackup
+	203, // 158: gatehouse.command.SetRetention.periods:type_name -> gatehouse.command.Periods
+	203, // 159: gatehouse.command.Retention.periods:type_name -> gatehouse.command.Periods
+	203, // 160: gatehouse.command.Retention.next:type_name -> gatehouse.command.Periods
+	2,   // 161: gatehouse.command.Retention.proposed_by:type_name -> gatehouse.command.Actor
+	2,   // 162: gatehouse.command.Retention.approved_by:type_name -> gatehouse.command.Actor
+	208, // 163: gatehouse.command.SetHold.hold:type_name -> gatehouse.command.Hold
+	2,   // 164: gatehouse.command.Hold.by:type_name -> gatehouse.command.Actor
+	2,   // 165: gatehouse.command.Policy.by:type_name -> gatehouse.command.Actor
+	169, // 166: gatehouse.command.Policy.webhooks:type_name -> gatehouse.command.Webhooks
+	211, // 167: gatehouse.command.Policy.connectors:type_name -> gatehouse.command.Connector
+	170, // 168: gatehouse.command.ConnectorSecrets.secrets:type_name -> gatehouse.command.Secret
+	2,   // 169: gatehouse.command.Standing.by:type_name -> gatehouse.command.Actor
+	2,   // 170: gatehouse.command.Standing.approved:type_name -> gatehouse.command.Actor
+	216, // 171: gatehouse.command.Standing.waiting:type_name -> gatehouse.command.Proposal
+	215, // 172: gatehouse.command.Standing.unpublished:type_name -> gatehouse.command.Unpublished
+	2,   // 173: gatehouse.command.Proposal.by:type_name -> gatehouse.command.Actor
+	225, // 174: gatehouse.command.List.waiting:type_name -> gatehouse.command.ListVersion
+	225, // 175: gatehouse.command.List.active:type_name -> gatehouse.command.ListVersion
+	225, // 176: gatehouse.command.List.before:type_name -> gatehouse.command.ListVersion
+	222, // 177: gatehouse.command.List.repeat:type_name -> gatehouse.command.Repeat
+	221, // 178: gatehouse.command.List.lost:type_name -> gatehouse.command.ListLoss
+	216, // 179: gatehouse.command.List.undo:type_name -> gatehouse.command.Proposal
+	220, // 180: gatehouse.command.List.earlier:type_name -> gatehouse.command.ListContent
+	173, // 181: gatehouse.command.Raised.triage:type_name -> gatehouse.command.Triage
+	226, // 182: gatehouse.command.ListVersion.files:type_name -> gatehouse.command.ListFile
+	2,   // 183: gatehouse.command.ListVersion.imported_by:type_name -> gatehouse.command.Actor
+	2,   // 184: gatehouse.command.ListVersion.activated_by:type_name -> gatehouse.command.Actor
+	221, // 185: gatehouse.command.ListVersion.loss:type_name -> gatehouse.command.ListLoss
+	2,   // 186: gatehouse.command.Judgement.by:type_name -> gatehouse.command.Actor
+	216, // 187: gatehouse.command.Judgement.reversal:type_name -> gatehouse.command.Proposal
+	233, // 188: gatehouse.command.since:extendee -> google.protobuf.EnumValueOptions
+	233, // 189: gatehouse.command.payload:extendee -> google.protobuf.EnumValueOptions
+	233, // 190: gatehouse.command.cluster:extendee -> google.protobuf.EnumValueOptions
+	191, // [191:191] is the sub-list for method output_type
+	191, // [191:191] is the sub-list for method input_type
+	191, // [191:191] is the sub-list for extension type_name
+	188, // [188:191] is the sub-list for extension extendee
+	0,   // [0:188] is the sub-list for field type_name
 }
 
 func init() { file_command_proto_init() }

@@ -180,6 +180,8 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"ScreeningRecord.exact":        6,
 	"Judgement.second":             6,
 	"Policy.second_for_exact_hits": 6,
+	"BeginImport.pack":             6,
+	"TenantImport.pack":            6,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

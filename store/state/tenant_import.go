@@ -18,6 +18,9 @@ import (
 // sinceImport is the version from which tenants can be imported.
 const sinceImport = 5
 
+// sincePackTakeover is the version from which an import can change the pack of a cluster without faces.
+const sincePackTakeover = 6
+
 // ImportPatience is how long an import may make no progress before it is abandoned. An IMPORT_ROWS without rows
 // counts as progress, so a long upload of pictures can keep its import alive.
 const ImportPatience = 7 * 24 * time.Hour
@@ -63,6 +66,9 @@ func hasImports(r scanner) (found bool) {
 // SupportsImport reports whether all members can import a tenant.
 func (v *View) SupportsImport() bool { return v.Version() >= sinceImport }
 
+// SupportsPackTakeover reports whether all members let an import change the pack of a cluster without faces.
+func (v *View) SupportsPackTakeover() bool { return v.Version() >= sincePackTakeover }
+
 // Imports returns the imports that are unfinished or are being undone.
 func (v *View) Imports() ([]*command.TenantImport, error) { return loadImports(v) }
 
@@ -97,10 +103,51 @@ func (a *applier) beginImport(p *command.BeginImport) error {
 	default:
 		is = all[i]
 	}
+	if is.Pack = p.Pack; is.Pack != nil {
+		if _, err := a.checkTakeover(is); err != nil {
+			return err
+		}
+	}
 	is.Name, is.Cluster, is.File, is.By = p.Name, p.Cluster, p.File, a.Actor
 	is.Attempt, is.ProgressNs, is.Partial = a.entry.Index, a.ProposedAtNs, nil
 	a.answer.Id = p.Tenant
 	return a.store(meta, importKey(p.Tenant), is)
+}
+
+// checkTakeover refuses the command unless the cluster can take over an import's pack, and returns the cluster's packs. Without
+// faces there is nothing to migrate, so a new cluster can import what an earlier release has exported.
+func (a *applier) checkTakeover(is *command.TenantImport) (*command.Models, error) {
+	m, err1 := loadModels(a)
+	all, err2 := loadImports(a)
+	if err := errors.Join(err1, err2); err != nil || SamePack(is.Pack, m.Active) {
+		return m, err
+	}
+	isInUse := len(m.Active.GetBlobs()) > 0 || slices.ContainsFunc(all, func(o *command.TenantImport) bool { return o.Tenant != is.Tenant })
+	a.scan(templates, nil, nil, func(k, _ []byte) bool {
+		isInUse = isInUse || !bytes.HasPrefix(k, tenantPrefix(is.Tenant))
+		return !isInUse
+	})
+	switch {
+	case !isValidPack(is.Pack) || len(is.Pack.Blobs) > 0:
+		return nil, refuse(Malformed)
+	case isInUse:
+		return nil, refuse(PackConflict)
+	}
+	return m, nil
+}
+
+// takeOverPack makes the pack of an import the active one, if it has any.
+func (a *applier) takeOverPack(is *command.TenantImport) error {
+	if is.Pack == nil {
+		return nil
+	}
+	m, err := a.checkTakeover(is)
+	if err != nil {
+		return err
+	}
+	addFact(a.Events[0], "pack", is.Pack.Name)
+	m.Active = is.Pack
+	return a.saveModels(m)
 }
 
 // checkImportable refuses the command unless the id and the name are free, and no pass over all tenants is under way
@@ -252,6 +299,9 @@ func (a *applier) finishImport(p *command.FinishImport) error {
 		} else if err != nil {
 			return err
 		}
+	}
+	if err := a.takeOverPack(is); err != nil {
+		return err
 	}
 	from.Cluster, from.AtNs, from.SerialOffset = is.Cluster, a.ProposedAtNs, is.Serial-min(is.Serial, a.entry.Index)
 	t.SuspendedNs = a.ProposedAtNs

@@ -173,6 +173,19 @@ func TestImportWithoutNewRowsMakesProgress(t *testing.T) {
 	}
 }
 
+func TestImportChangesThePackOnlyWithoutFaces(t *testing.T) {
+	begin := func(w *world) *command.Command {
+		return w.command(command.Type_BEGIN_IMPORT, "", &command.BeginImport{Tenant: "ten_c", Name: "C", Cluster: "clu_a", File: hash("c"), Pack: secondPack()})
+	}
+	w := target(t)
+	w.importTenant(source(t).export())
+	w.wantRefusal(begin(w), state.PackConflict)
+	w = target(t)
+	if w.ok(begin(w)); state.SamePack(w.models().Active, secondPack()) {
+		t.Error("the pack has changed before the file was checked")
+	}
+}
+
 func (w *world) wantConflict(g *state.Staging, want state.ImportConflict) {
 	w.t.Helper()
 	w.view(func(v *state.View) {

@@ -18,9 +18,11 @@ import (
 // errOtherSpace means that the tenant's faces could not be compared with those that this cluster computes.
 var errOtherSpace = errors.New("another template space")
 
+const adviceOnPacks = "migrate one of the clusters to the other's model pack first; a cluster without faces takes over a built-in pack by itself"
+
 func otherSpaceError(theirs, own string) error {
 	return problem.New(problem.ClusterState, "the tenant's face templates are of the model %.64q, and this cluster uses %q", theirs, own).
-		WithAdvice("migrate one of the clusters to the other's model pack first").WithCause(errOtherSpace)
+		WithAdvice(adviceOnPacks).WithCause(errOtherSpace)
 }
 
 // isInvalidFile reports whether sending the same file again would fail again.
@@ -100,6 +102,9 @@ func refusalError(r state.Refusal, otherwise error) error {
 			WithAdvice("remove it from the other tenant and import the file again, or use " + abandon).WithCause(errConflict)
 	case state.OtherPackInUse:
 		return problem.New(problem.ClusterState, "this cluster is in a model migration").WithAdvice("retire the other model pack first")
+	case state.PackConflict:
+		return problem.New(problem.ClusterState, "the tenant's face templates are of another model pack than the faces that this cluster has").
+			WithAdvice(adviceOnPacks)
 	case state.StillUpgrading:
 		return problem.New(problem.Busy, "this cluster is still converting the data of an earlier release").
 			WithAdvice("try again in a few minutes").WithCause(errStillUpgrading)

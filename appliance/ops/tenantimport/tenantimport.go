@@ -14,6 +14,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 
 	"gatehouse/appliance/base/access"
@@ -49,6 +50,8 @@ type Config struct {
 	}
 	// TemplateSpace returns the model of the active pack's templates.
 	TemplateSpace func() (string, error)
+	// Builtins returns the program's model packs.
+	Builtins func() []*command.ModelPack
 	// Tick advances the state's clock, which finishes the first scans of a new cluster.
 	Tick func(context.Context) error
 	Log  *slog.Logger
@@ -88,6 +91,9 @@ func (s *Service) Import(ctx context.Context, c access.Caller, tenant, name stri
 	}
 	sum := sha256.Sum256(manifest)
 	u := &upload{Service: s, caller: c, file: file, request: &command.BeginImport{Tenant: tenant, Name: name, Cluster: file.Manifest.Cluster, File: sum[:]}}
+	if u.request.Pack, err = s.choosePack(&file.Manifest); err != nil {
+		return nil, err
+	}
 	row, err := u.run(ctx)
 	if isInvalidFile(err) && u.attempt != nil && u.attempt.Rows == 0 {
 		if err := s.abandon(context.WithoutCancel(ctx), c, tenant, u.attempt.Attempt, "invalid_file"); err != nil {
@@ -118,17 +124,29 @@ func (s *Service) checkManifest(ctx context.Context, m *tenantfile.Manifest, ten
 	if err := s.Cluster.Read(ctx); err != nil {
 		return err
 	}
-	if err := s.State.View(func(v *state.View) error { return checkTarget(v, tenant) }); err != nil {
-		return err
-	}
+	return s.State.View(func(v *state.View) error { return checkTarget(v, tenant) })
+}
+
+// choosePack returns the built-in pack that the cluster must take over for a tenant's faces, or nil if the active one fits.
+func (s *Service) choosePack(m *tenantfile.Manifest) (*command.ModelPack, error) {
 	if m.TemplateSpace == "" || m.Rows(templatesTable) == 0 { // each template is checked as it arrives
-		return nil
+		return nil, nil
 	}
 	own, err := s.TemplateSpace()
-	if err == nil && own != m.TemplateSpace {
-		return otherSpaceError(m.TemplateSpace, own)
+	if err != nil || own == m.TemplateSpace {
+		return nil, err
 	}
-	return err
+	all, canTakeOver := s.Builtins(), false
+	find := func(model string) int {
+		return slices.IndexFunc(all, func(p *command.ModelPack) bool { return p.Model == model })
+	}
+	if err := s.State.View(func(v *state.View) error { canTakeOver = v.SupportsPackTakeover(); return nil }); err != nil {
+		return nil, err
+	}
+	if !canTakeOver || find(own) < 0 || find(m.TemplateSpace) < 0 { // a bank's own pack was chosen on purpose
+		return nil, otherSpaceError(m.TemplateSpace, own)
+	}
+	return all[find(m.TemplateSpace)], nil
 }
 
 func checkTarget(v *state.View, tenant string) error {
