@@ -30,8 +30,8 @@ func inferInterface(m *Model, model []byte) (pack.Input, []string, error) {
 	if err != nil {
 		return in, nil, err
 	}
-	if s.inputs[0].element == elementUint8 && (slices.Max(in.Mean) != 0 || slices.Min(in.Mean) != 0 || slices.Max(in.Std) != 1 || slices.Min(in.Std) != 1) {
-		return in, nil, errors.New("the model takes the pixels as uint8, from 0 to 255; set input.mean to 0 and input.std to 1")
+	if s.inputs[0].element == elementUint8 { // such a model normalises the pixels itself
+		in.Mean, in.Std = slices.Repeat([]float32{0}, len(in.Mean)), slices.Repeat([]float32{1}, len(in.Std))
 	}
 	outputs, err := selectOutputs(m, s.outputs)
 	var names []string

@@ -119,10 +119,11 @@ func TestOtherSizesAndTypes(t *testing.T) {
 		g.AddOutput("vector", c.out, -1, 48)
 		model, err := g.Marshal()
 		must(t, cmp.Or(err, os.WriteFile(filepath.Join(b.Dir, "tiny.onnx"), model, 0o600)))
-		if _, err := b.buildFile(t, tinyRecipe); c.in == onnxwriter.Uint8 && !strings.Contains(fmt.Sprint(err), "set input.mean to 0") {
-			t.Errorf("uint8 with a mean: %v", err)
+		recipe := tinyRecipe
+		if c.in != onnxwriter.Uint8 { // which gets the pixels as they are in any case
+			recipe = strings.Replace(recipe, "mean: 127.5, std: [128, 128, 128]", "mean: 0, std: 1", 1)
 		}
-		r, err := Parse([]byte(strings.Replace(tinyRecipe, "mean: 127.5, std: [128, 128, 128]", "mean: 0, std: 1", 1)), b.Engine.Pack)
+		r, err := Parse([]byte(recipe), b.Engine.Pack)
 		must(t, err)
 		p, err := b.Build(t.Context(), r)
 		must(t, err)
