@@ -151,6 +151,12 @@ func TestReauthenticationAttempts(t *testing.T) {
 	w.ok(w.fail(useUp(), 1))
 	last := open()
 	w.ok(w.submit(last)) // the failure has given its attempt back
+	outage := w.completeWithoutFace(last, state.InReview)
+	p := decoded[command.Complete](t, outage)
+	p.Reasons = []string{state.ReasonNoConnector}
+	w.ok(w.with(outage, p, last, "sub_"+last))
+	last = open()
+	w.ok(w.submit(last)) // and so has the connector's outage
 	w.ok(w.completeWithoutFace(last, state.Rejected))
 	w.filled(state.KindDocument, "ses_d", "anna")
 	w.ok(w.submit("ses_d"))

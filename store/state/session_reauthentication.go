@@ -78,10 +78,18 @@ func (a *applier) beginAttempt(s *command.Session, limit uint32) error {
 	return a.store(subjects, key(u.Tenant, u.Id), u)
 }
 
-// settleAttempts updates a person's count when a session ends. The approval of their face clears it, and a failure,
-// which compared nothing, gives its attempt back.
+// ReasonNoConnector is the reason of a session that goes to review because a connector did not answer.
+const ReasonNoConnector = "connector.unavailable"
+
+// sinceFreeOutages is the version from which a connector's outage costs no attempt.
+const sinceFreeOutages = 6
+
+// settleAttempts updates a person's count when a session ends. The approval of their face clears it. A failure, which
+// compared nothing, gives its attempt back, and so does a matching face that lacks only a connector's answer.
 func (a *applier) settleAttempts(s *command.Session) error {
-	approved, failed := s.State == Approved && NeedsSelfie(s.Kind), s.State == Failed && IsReauthentication(s)
+	isOutage := s.State == InReview && a.isVersionActive(sinceFreeOutages) &&
+		slices.Equal(slices.Compact(slices.Clone(s.Reasons)), []string{ReasonNoConnector})
+	approved, failed := s.State == Approved && NeedsSelfie(s.Kind), (s.State == Failed || isOutage) && IsReauthentication(s)
 	if !approved && !failed || !a.isVersionActive(sinceKinds) {
 		return nil
 	}
