@@ -49,8 +49,8 @@ const (
 	minHuman = 0.5
 	// presencePerLogit weighs the mesh's presence against the classifier, each of which is fooled by different pictures.
 	presencePerLogit = 8
-	// minColour lies between tinted grey pictures, which reach 1.2, and the palest colour ones, which start at 2.6.
-	minColour = 1.5
+	// minColour lies between tinted grey pictures, which reach 1.8 with three tones, and the palest colour ones, which start at 2.6.
+	minColour = 2.2
 	// minUnmasked is strict, because real masks will score less clearly than the drawn ones on which the model was fitted.
 	minUnmasked = 0.85
 	// minEyesVisible finds 9 of 10 real dark glasses, and asks 1 % of other people again.
