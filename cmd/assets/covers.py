@@ -18,6 +18,7 @@ import pathlib
 import sys
 import zipfile
 from collections.abc import Callable
+from typing import TypeAlias
 
 import numpy as np
 import onnx
@@ -28,7 +29,7 @@ from sklearn.linear_model import LogisticRegression
 os.environ["ORT_DISABLE_TELEMETRY"] = "1"
 import onnxruntime
 
-Array = NDArray[np.float64]
+Array: TypeAlias = NDArray[np.float64]
 Point = tuple[float, float]
 # A Frame maps eye distances to the right, and eye-to-mouth distances down, from between the eyes to pixels.
 Frame = Callable[[float, float], Point]

@@ -49,8 +49,8 @@ const (
 	minHuman = 0.5
 	// presencePerLogit weighs the mesh's presence against the classifier, each of which is fooled by different pictures.
 	presencePerLogit = 8
-	// minColour lies between tinted grey pictures, which reach 1.8 with three tones, and the palest colour ones, which start at 2.6.
-	minColour = 2.2
+	// minColour lies between tinted grey pictures, also those with three tones, and the palest colour ones.
+	minColour = 1.5
 	// minUnmasked is strict, because real masks will score less clearly than the drawn ones on which the model was fitted.
 	minUnmasked = 0.85
 	// minEyesVisible finds 9 of 10 real dark glasses, and asks 1 % of other people again.
@@ -111,9 +111,9 @@ func measureColour(aligned *picture.Picture) float64 {
 		y := 0.299*float64(rgb[0]) + 0.587*float64(rgb[1]) + 0.114*float64(rgb[2])
 		luma, red, blue = append(luma, y), append(red, float64(rgb[0])-y), append(blue, float64(rgb[2])-y)
 	}
-	// Remove the best parabola in the brightness from both colour differences, one orthogonal term after the other.
+	// Remove the best polynomial in the brightness from both colour differences, one orthogonal term after the other.
 	var terms [][]float64
-	for power := range 3 {
+	for power := range 5 {
 		term := make([]float64, len(luma))
 		for i, y := range luma {
 			term[i] = math.Pow(y/255, float64(power))
