@@ -134,10 +134,7 @@ func TestKeptFrameIsOfTheChallengesPerson(t *testing.T) {
 		t.Fatal(err)
 	}
 	tries, err := in.Records().ChallengeTries(row)
-	isOfPerson := func(f string) bool {
-		return f == string(challenge.NotTheSelfie) || f == string(challenge.PersonChanged)
-	}
-	if err != nil || row.Challenge.Passed || !slices.ContainsFunc(tries[0].Findings, isOfPerson) {
+	if err != nil || row.Challenge.Passed || !slices.Contains(tries[0].Findings, string(challenge.PersonChanged)) {
 		t.Errorf("%+v, %v", tries, err)
 	}
 }

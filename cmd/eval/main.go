@@ -50,7 +50,7 @@ const usage = `Usage: go run ./cmd/eval COMMAND [flags]
   accuracy   measure on the evaluation data; skipped where that is absent
   calibrate  fit the newest built-in pack's calibration anew, and write it into cmd/assets
   camera     verify real phone pictures of specimens and of their photocopies
-  challenge  count the simulated customers and attacks that pass the liveness challenge
+  challenge  count the real people and the attacks that pass the liveness challenge
   chips      verify genuine, altered and foreign chips, and count those that get chip assurance
   decisions  verify honest customers, forgeries and attacks, and count the outcomes
   selfies    count the people, animals and covered faces that the selfie checks accept
@@ -275,12 +275,12 @@ func (f *flags) set() *flag.FlagSet {
 			"saturation or neighbours; of gallery exact or ready; of audit append, search, bundle, proofs or forward; of clients python, "+
 			"typescript, java, released or schema; of scale make, restart, join or restore; of screening import, recall, published, rates, speed, "+
 			"again or million; of speed stages, peer, throughput, overhead, decoding or program; of challenge tuning, "+
-			"the people who are otherwise left out; of camera tuning, the designs that are otherwise left out; of decisions honest, untouched, "+
+			"the people on whom it may be tuned; of camera tuning, the designs that are otherwise left out; of decisions honest, untouched, "+
 			"forgeries, attacks, scenes, liveness, specimens or cpu")
 	fs.StringVar(&f.doc, "doc", "",
 		"also write the tables into the command's section of this Markdown `FILE`, the figures into figures.txt beside it, and the summaries and plots")
 	fs.BoolVar(&f.fresh, "fresh", false, "make all templates anew instead of using the kept ones")
-	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones), or every wrong verdict (challenge)")
+	fs.BoolVar(&f.verbose, "verbose", false, "print every misread line beside its truth (accuracy, zones), or every step (challenge)")
 	fs.StringVar(&f.binary, "binary", "./gatehouse",
 		"the built `FILE` that is measured (decisions, speed, service, audit, scale, backup, clients, console, screening)")
 	fs.BoolVar(&f.quick, "quick", false,
@@ -289,7 +289,7 @@ func (f *flags) set() *flag.FlagSet {
 		"search `N` rows instead of 100,000 and then 1,000,000 (gallery, graph), or fill a log of N events instead of 1,000,000 (audit), or hide "+
 			"a part of N MRZs instead of 3,000 (zones), or try N cases of each operation as each role instead of 110 (clients), or fill the queue "+
 			"with N cases instead of 100,000 (console), or have N people instead of 200,000 (keys), or verify N cases of each kind instead of 50 "+
-			"drawn ones and all people and specimens (decisions) or 24 (chips), or simulate N people instead of all (challenge), or "+
+			"drawn ones and all people and specimens (decisions) or 24 (chips), or take N people instead of all (challenge), or "+
 			"compare N pictures of each data set instead of 100 (fp16), or make N verifications instead of 1,000 (gpu)")
 	fs.Uint64Var(&f.seed, "seed", 0,
 		"invent other persons, by `N` (screening), or begin with case N (chips, decisions, zones), or vary the simulation (challenge)")

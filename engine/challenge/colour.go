@@ -27,30 +27,14 @@ const (
 	minCorrelation = 0.75
 	// minStrength is a tenth of a grey level at mid-grey, which is about what the mean of a JPEG's blocks can resolve.
 	minStrength = 0.002
-	// clearStrength is more than a head's sway changes the tint under mixed light, so the light itself has changed.
-	clearStrength = 0.03
 	// minColourFrames gives each colour a frame, on average. With fewer, other sequences fit by chance.
 	minColourFrames = colourCount
 )
 
 // isConfirmed reports whether the face reflected the colours in time. Lags cannot be told apart between two frames, so a
-// mistimed fit must be clearly better to count.
+// mistimed fit must be clearly better to count. Daylight, a slow camera or a lamp can spoil the response, so its absence proves nothing.
 func (r *Response) isConfirmed() bool {
 	return r.Strength >= minStrength && r.Correlation >= minCorrelation && r.Correlation >= r.Mistimed-0.05
-}
-
-// isContradicted reports whether the face clearly reflected other colours, or these at the wrong time. A response that is
-// neither confirmed nor contradicted is usual in daylight.
-func (r *Response) isContradicted() bool {
-	const unrelated, unmistakable = 0.5, 0.9 // correlations
-	return !r.isConfirmed() && (r.Strength >= clearStrength && r.Correlation < unrelated || r.Strength >= minStrength && r.Mistimed >= unmistakable)
-}
-
-// showsOrder reports whether the tint follows the colours better than shuffled frames do. That shows the frames' order
-// however much the hand shakes, even if it is too little to confirm the colours.
-func (r *Response) showsOrder() bool {
-	const beyondChance = 0.6 // correlation
-	return r.Correlation >= beyondChance
 }
 
 // tint is a colour without its brightness, on two orthogonal axes: red against green, and blue against both.

@@ -31,22 +31,22 @@ func TestResponse(t *testing.T) {
 		balanced[i] = tint{balanced[i][0] + w[0], balanced[i][1] + w[1]}
 	}
 	for _, c := range []struct {
-		name                    string
-		onFace, behind          []tint
-		confirmed, contradicted bool
+		name           string
+		onFace, behind []tint
+		confirmed      bool
 	}{
-		{"a fast device", lit(colours, times, 30, 0.02), none, true, false},
-		{"a slow device", lit(colours, times, 350, 0.02), none, true, false},
-		{"white balance stronger than the response", balanced, whiteBalance, true, false},
-		{"daylight", lit(colours, times, 100, 0.0003), none, false, false},
-		{"as strong behind", lit(colours, times, 100, 0.05), lit(colours, times, 100, 0.05), false, false},
-		{"a television behind", none, lit(other, times, 100, 0.1), false, false},
-		{"late", lit(colours, times, 700, 0.02), none, false, true},
-		{"early", lit(colours, times, -400, 0.02), none, false, true},
-		{"other colours", lit(other, times, 100, 0.05), none, false, true},
+		{"a fast device", lit(colours, times, 30, 0.02), none, true},
+		{"a slow device", lit(colours, times, 350, 0.02), none, true},
+		{"white balance stronger than the response", balanced, whiteBalance, true},
+		{"daylight", lit(colours, times, 100, 0.0003), none, false},
+		{"as strong behind", lit(colours, times, 100, 0.05), lit(colours, times, 100, 0.05), false},
+		{"a television behind", none, lit(other, times, 100, 0.1), false},
+		{"late", lit(colours, times, 700, 0.02), none, false},
+		{"early", lit(colours, times, -400, 0.02), none, false},
+		{"other colours", lit(other, times, 100, 0.05), none, false},
 	} {
-		if r := measureResponse(colours, times, c.onFace, c.behind); r.isConfirmed() != c.confirmed || r.isContradicted() != c.contradicted {
-			t.Errorf("%s: %+v, confirmed %t, contradicted %t", c.name, r, r.isConfirmed(), r.isContradicted())
+		if r := measureResponse(colours, times, c.onFace, c.behind); r.isConfirmed() != c.confirmed {
+			t.Errorf("%s: %+v, confirmed %t", c.name, r, r.isConfirmed())
 		}
 	}
 }

@@ -8,137 +8,149 @@ import (
 	"gatehouse/engine/face"
 )
 
-// Finding names a reason why a challenge failed. Findings are for reviewers, never for the customer.
+// Finding names a reason why a step or a try does not count. Findings are for reviewers, never for the customer.
 type Finding string
 
-// Findings of Judge.
+// These findings say that a step could not be measured.
 const (
-	Incomplete     Finding = "incomplete"       // steps are missing
-	FaceLost       Finding = "face_lost"        // too many frames show no usable face
-	SeveralPeople  Finding = "several_people"   // a second face is about as near as the customer's
-	PersonChanged  Finding = "person_changed"   // the frames show different people
-	NotTheSelfie   Finding = "not_the_selfie"   // the person is not the one in the selfie
-	WrongMovement  Finding = "wrong_movement"   // the movement is missing, or is another one
-	Flat           Finding = "flat"             // no parallax: a picture, or a head that did not turn
-	WrongColours   Finding = "wrong_colours"    // the face reflects other colours, or reflects them too late
-	FramesRepeated Finding = "frames_repeated"  // a camera picture occurs twice
-	FramesUnsorted Finding = "frames_reordered" // the frames do not show one continuous movement
-	FramesMistimed Finding = "frames_mistimed"  // the frames' times do not cover the step evenly
-	NotLive        Finding = "not_live"         // passive liveness indicates a print or a screen
+	FaceLost       Finding = "face_lost"       // too many frames show no usable face
+	SeveralPeople  Finding = "several_people"  // a second face is about as near as the customer's
+	FramesMistimed Finding = "frames_mistimed" // the frames' times do not cover the step evenly
+	NoMovement     Finding = "no_movement"     // the head did not move far enough
+	Unclear        Finding = "unclear"         // blur, tremor, poor light or a stalled camera
 )
 
-// Thresholds are the tenant's limits. A zero value selects the pack's.
-type Thresholds struct {
-	// Match is the similarity from which two faces are the same person.
+// These findings are evidence against a try.
+const (
+	WrongMovement  Finding = "wrong_movement"  // another movement came first
+	Flat           Finding = "flat"            // the face turned without parallax
+	PersonChanged  Finding = "person_changed"  // the frames show different people
+	FramesRepeated Finding = "frames_repeated" // two movements begin with the same camera picture
+	NotLive        Finding = "not_live"        // passive liveness indicates a print or a screen
+)
+
+// IsEvidence reports whether a finding speaks against the customer.
+func (f Finding) IsEvidence() bool {
+	return slices.Contains([]Finding{WrongMovement, Flat, PersonChanged, FramesRepeated, NotLive}, f)
+}
+
+const (
+	// shortPath and longPath are the numbers of movements with and without a confirmed colour response. A slip adds one
+	// to the long path, so that a recording fits at most (1 + 5 × 3/16) / 4⁵ of the tries, which is one in 528.
+	shortPath, longPath = 2, 5
+	// maxSlips and maxRepeats are how many movements of a try may be wrong, and how many may not be measurable.
+	maxSlips, maxRepeats = 1, 3
+)
+
+// Try holds what has happened in one try.
+type Try struct {
+	// Flash is false if the customer has declined flashing colours.
+	Flash bool
+	Done  []Observation
+	// Person is the template that all steps must match. It is nil until a frame has shown a usable face.
+	Person *face.Template
+	// Match is the tenant's similarity from which two faces are the same person. 0 selects the pack's.
 	Match float64
-	// Attack is the fused probability of a live face below which the frames count as an attack.
-	Attack float64
 }
 
-// Verdict is the result of a challenge.
+// Verdict is the state of a try.
 type Verdict struct {
-	Passed   bool      `json:"passed"`
-	Findings []Finding `json:"findings,omitempty"`
-	// Liveness is passive liveness, fused over the frontal frames.
-	Liveness face.Liveness `json:"liveness"`
-	// Person is the template of the challenge's person, for face.Analyser.Compare with a selfie that is submitted
-	// later. It is empty if no face was seen.
-	Person face.Template `json:"person,omitzero"`
+	// Over is true if no step follows. Findings then say why the try has not passed. Unless one of them is evidence, the try
+	// says nothing about the customer.
+	Over, Passed bool
+	Findings     []Finding
+	// Counted is the number of movements that count, and Needed how many it takes, as far as that is known.
+	Counted, Needed int
+	// Last says why the last movement did not count.
+	Last Finding
+
+	needsColours, needsTurn bool
 }
 
-// Judge judges a complete challenge. selfie may be nil, if the caller compares Verdict.Person itself. It runs no model.
-// Error: face.ErrModelMismatch, if the templates do not all come from faces' pack.
-func Judge(faces *face.Analyser, done []Observation, selfie *face.Template, limits Thresholds) (Verdict, error) {
-	var v Verdict
-	v.note(Incomplete, !isComplete(done))
-	var portraits []Portrait
+// Judge judges a try so far. It runs no model. Error: face.ErrModelMismatch, if a template does not come from faces' pack.
+func Judge(faces *face.Analyser, t Try) (Verdict, error) {
+	v := Verdict{Needed: longPath, needsColours: t.Flash}
+	var slips, repeats, fatal []Finding
 	var liveness []face.Liveness
-	for i := range done {
-		o := &done[i]
-		v.judgeStep(o)
-		v.note(FramesRepeated, slices.ContainsFunc(done[:i], func(earlier Observation) bool { return isSamePicture(earlier.Opening, o.Opening) }))
-		if len(o.Portraits) > 0 {
-			portraits, liveness = append(portraits, o.Portraits...), append(liveness, o.Liveness)
+	hasColours, hasTurn := false, false
+	for i, o := range t.Done {
+		f, err := t.judgeStep(faces, i)
+		if err != nil {
+			return Verdict{}, fmt.Errorf("comparing the challenge's faces: %w", err)
+		}
+		switch v.Last = f; {
+		case f == PersonChanged, f == FramesRepeated:
+			fatal = append(fatal, f)
+		case o.Step.Kind == Colours:
+			hasColours, v.needsColours, v.Last = f == "", false, ""
+		case f.IsEvidence():
+			slips = append(slips, f)
+		case f != "":
+			repeats = append(repeats, f)
+		default:
+			v.Counted, hasTurn = v.Counted+1, hasTurn || o.Step.Kind.isSideways()
+		}
+		if f == "" {
+			liveness = append(liveness, o.Liveness)
 		}
 	}
-	v.note(Flat, len(portraits) > 0 && isFlat(done))
-	// Frames that cannot be assessed do not fail: a face that fills a phone's frame is too near for the passive models.
-	v.Liveness = faces.FuseLiveness(liveness)
-	if limits.Attack == 0 {
-		v.note(NotLive, v.Liveness.Verdict == face.Attack)
-	} else {
-		v.note(NotLive, v.Liveness.Verdict != face.NotAssessable && v.Liveness.Live < limits.Attack)
+	if v.Needed += len(slips); hasColours || v.needsColours {
+		v.Needed = shortPath
 	}
-	if err := v.judgePerson(faces, portraits, selfie, limits.Match); err != nil {
-		return Verdict{}, fmt.Errorf("comparing the challenge's faces: %w", err)
+	// Only a turn shows depth. The long path adds it at its end, because an earlier step with two choices would be easier to guess.
+	if !hasTurn {
+		v.needsTurn, v.Needed = hasColours || v.Counted >= v.Needed, max(v.Needed, v.Counted+1)
 	}
-	v.Passed = len(v.Findings) == 0
+	switch {
+	case len(fatal) > 0:
+		v.Findings = fatal
+	case len(slips) > maxSlips:
+		v.Findings = slips
+	case len(repeats) > maxRepeats:
+		v.Findings = repeats
+	case v.Counted < v.Needed:
+		return v, nil
+	case looksRecaptured(liveness):
+		v.Findings = []Finding{NotLive}
+	}
+	v.Findings = slices.Compact(slices.Sorted(slices.Values(v.Findings)))
+	v.Over, v.Passed = true, len(v.Findings) == 0
 	return v, nil
 }
 
-func (v *Verdict) note(f Finding, found bool) {
-	if found && !slices.Contains(v.Findings, f) {
-		v.Findings = append(v.Findings, f)
+// judgeStep returns why step i does not count, or "".
+func (t Try) judgeStep(faces *face.Analyser, i int) (Finding, error) {
+	o := &t.Done[i]
+	isReplayed := func(earlier Observation) bool {
+		return earlier.Step.Kind != Colours && isSamePicture(earlier.Opening, o.Opening) // the customer holds still for the colours
 	}
-}
-
-func (v *Verdict) judgeStep(o *Observation) {
-	// companionSize is the size of a face at 60 cm, when the customer's is at 35 cm. The next in a queue is further away.
-	const companionSize = 0.6
-	v.note(FramesMistimed, !o.isEvenlyTimed())
-	v.note(FramesRepeated, o.Repeated)
-	// The detector loses a face in profile, or one that overfills the frame, so a customer who overshoots may be missing
-	// from more than half of a step. The start must be seen.
-	if len(o.Portraits) == 0 || len(o.Track) < 3 || 4*len(o.Track) < len(o.TimesMS) || o.Track[0].AtMS > o.TimesMS[0]+latestStartMS {
-		v.note(FaceLost, true)
-		return
+	switch {
+	case o.Finding != "":
+		return o.Finding, nil
+	case slices.ContainsFunc(t.Done[:i], isReplayed):
+		return FramesRepeated, nil
+	case t.Person == nil && len(o.Portraits) > 0:
+		return Unclear, nil
 	}
-	companions := 0
-	for _, p := range o.Track {
-		if p.Second >= companionSize {
-			companions++
+	var f Finding
+	for _, p := range o.Portraits {
+		switch c, err := faces.Compare(*t.Person, p.template()); {
+		case err != nil:
+			return "", err
+		case !c.Match && !c.Review:
+			return PersonChanged, nil
+		case c.Similarity < cmp.Or(t.Match, c.Threshold):
+			f = Unclear
 		}
 	}
-	v.note(SeveralPeople, companions > 1) // one sighting may be the detector's error
-	v.note(WrongMovement, !showsOnly(o.Step.Kind, o.Track))
-	v.note(FramesUnsorted, !isContinuous(o.Step.Kind, o.Track))
-	v.note(FramesUnsorted, o.Order.isScrambled() && !o.Response.showsOrder())
-	v.note(WrongColours, o.Response.isContradicted())
+	return f, nil
 }
 
-// isFlat reports whether most turns show no depth. A picture shows it in none, and blur may spoil one of a head's.
-// Looking up does not count: it uncovers the nostrils, and lips move in the same direction.
-func isFlat(done []Observation) bool {
-	turns, deep := 0, 0
-	for _, o := range done {
-		if k := o.Step.Kind; k.isSideways() {
-			turns++
-			if o.Parallax.showsDepth(k) {
-				deep++
-			}
-		}
+// looksRecaptured reports whether passive liveness sees a print or a screen in every step. A screen stays a screen, while a poor
+// camera makes single frames look like one. Frames that cannot be assessed, such as a face that fills them, say nothing.
+func looksRecaptured(steps []face.Liveness) bool {
+	is := func(verdicts ...face.Verdict) bool {
+		return slices.ContainsFunc(steps, func(l face.Liveness) bool { return slices.Contains(verdicts, l.Verdict) })
 	}
-	return 2*deep < turns
-}
-
-// judgePerson takes the most frontal portrait as the challenge's person, and compares the others and the selfie with it.
-func (v *Verdict) judgePerson(faces *face.Analyser, portraits []Portrait, selfie *face.Template, threshold float64) error {
-	if len(portraits) == 0 {
-		return nil
-	}
-	v.Person = slices.MinFunc(portraits, func(a, b Portrait) int { return cmp.Compare(a.Turn, b.Turn) }).template()
-	compare := func(t face.Template, f Finding) error {
-		c, err := faces.Compare(v.Person, t)
-		v.note(f, c.Similarity < cmp.Or(threshold, c.Threshold))
-		return err
-	}
-	for _, p := range portraits {
-		if err := compare(p.template(), PersonChanged); err != nil {
-			return err
-		}
-	}
-	if selfie == nil {
-		return nil
-	}
-	return compare(*selfie, NotTheSelfie)
+	return is(face.Attack) && !is(face.Live, face.Unsure)
 }

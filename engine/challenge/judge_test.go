@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"gatehouse/engine"
 	"gatehouse/engine/challenge"
@@ -86,14 +87,19 @@ func (s studio) selfie(c *head.Customer) *face.Template {
 	return &template
 }
 
-// expect judges a challenge. It must pass if want is "", and else have that finding.
-func (s studio) expect(name string, want challenge.Finding, done []challenge.Observation, selfie *face.Template, limits challenge.Thresholds) {
+// expect judges a try. It must pass if want is "", and else have that finding, for its last step or for all.
+func (s studio) expect(name string, want challenge.Finding, t challenge.Try) {
 	s.Helper()
-	v, err := challenge.Judge(s.engine.Faces, done, selfie, limits)
+	v, err := challenge.Judge(s.engine.Faces, t)
 	s.must(err)
-	if v.Passed != (want == "") || want != "" && !slices.Contains(v.Findings, want) {
-		s.Errorf("%s: passed %t with %v, want %q", name, v.Passed, v.Findings, want)
+	if v.Passed != (want == "") || want != "" && v.Last != want && !slices.Contains(v.Findings, want) {
+		s.Errorf("%s: %+v, want %q; depth %+v", name, v, want, t.Done[len(t.Done)-1].Depth)
 	}
+}
+
+func drawColours(seed uint64) challenge.Step {
+	v, _ := challenge.Judge(nil, challenge.Try{Flash: true}) // without steps, nothing is compared
+	return challenge.Next(rand.New(rand.NewPCG(seed, 1)), v)
 }
 
 // edit returns a copy of frames in which change has replaced each picture.
@@ -110,24 +116,22 @@ func TestJudge(t *testing.T) {
 	person, stranger := s.head("obama.jpg"), s.head("biden.jpg")
 	customer, left, closer := seat(person), challenge.Movement(challenge.TurnLeft), challenge.Movement(challenge.ComeCloser)
 	selfie, turn, foreign := s.selfie(customer), s.perform(customer, left), s.perform(seat(stranger), left)
-	done := []challenge.Observation{s.measure(left, turn), s.measure(closer, s.perform(customer, closer))}
-	random := rand.New(rand.NewPCG(1, 1))
-	colours, _ := challenge.Next(random, true, done)
-	otherColours, _ := challenge.Next(random, true, done)
+	colours := drawColours(1)
 	lit := s.perform(customer, colours)
-	done = append(done, s.measure(colours, lit))
+	done := []challenge.Observation{s.measure(colours, lit), s.measure(closer, s.perform(customer, closer)), s.measure(left, turn)}
+	ending := func(last challenge.Observation) challenge.Try {
+		return challenge.Try{Flash: true, Done: append(done[:2:2], last), Person: selfie}
+	}
 
-	var pack challenge.Thresholds
-	s.expect("as asked", "", done, selfie, pack)
-	s.expect("no steps", challenge.Incomplete, nil, selfie, pack)
-	s.expect("no colours", challenge.Incomplete, done[:2], selfie, pack)
-	s.expect("another selfie", challenge.NotTheSelfie, done, s.selfie(seat(stranger)), pack)
-	s.expect("the tenant's match threshold", challenge.NotTheSelfie, done, selfie, challenge.Thresholds{Match: 0.999})
-	s.expect("the tenant's liveness threshold", challenge.NotLive, done, selfie, challenge.Thresholds{Attack: 1})
-	s.expect("other colours", challenge.WrongColours, append(done[:2:2], s.measure(otherColours, lit)), selfie, pack)
+	s.expect("as asked", "", ending(done[2]))
+	s.expect("another person's frame", challenge.PersonChanged, challenge.Try{Done: done, Person: s.selfie(seat(stranger))})
+	s.expect("the tenant's match threshold", challenge.Unclear, challenge.Try{Done: done, Person: selfie, Match: 0.999})
+	if o := s.measure(drawColours(2), lit); o.Finding != challenge.Unclear {
+		t.Errorf("other colours: %+v", o.Response)
+	}
 	again := edit(turn, func(_ int, data []byte) []byte { return s.encode(s.decode(data).Image(), 70) })
-	s.expect("one turn twice", challenge.FramesRepeated, []challenge.Observation{done[0], s.measure(left, again), done[2]}, selfie, pack)
-	if _, err := challenge.Judge(enginetest.SecondSpace(t, s.engine).Faces, done, nil, pack); !errors.Is(err, face.ErrModelMismatch) {
+	s.expect("one turn twice", challenge.FramesRepeated, challenge.Try{Done: []challenge.Observation{done[2], s.measure(left, again)}, Person: selfie})
+	if _, err := challenge.Judge(enginetest.SecondSpace(t, s.engine).Faces, ending(done[2])); !errors.Is(err, face.ErrModelMismatch) {
 		t.Errorf("with another pack: %v", err)
 	}
 
@@ -176,12 +180,12 @@ func TestJudge(t *testing.T) {
 		{"another person for a moment", left, replace(2, 4, func(i int) []byte { return foreign[i].JPEG }), challenge.PersonChanged},
 		{"nobody", left, replace(0, len(turn), func(int) []byte { return blank }), challenge.FaceLost},
 		{"nobody at first", left, replace(0, 5, func(int) []byte { return blank }), challenge.FaceLost},
-		{"a frame encoded again", left, replace(9, 10, func(int) []byte { return again[8].JPEG }), challenge.FramesRepeated},
-		{"an early frame encoded again", left, replace(12, 13, func(int) []byte { return again[2].JPEG }), challenge.FramesRepeated},
-		{"shuffled", left, replace(0, len(turn), func(i int) []byte { return turn[i*7%len(turn)].JPEG }), challenge.FramesUnsorted},
+		{"a frame encoded again", left, replace(9, 10, func(int) []byte { return again[8].JPEG }), challenge.Unclear},
+		{"an early frame encoded again", left, replace(12, 13, func(int) []byte { return again[2].JPEG }), challenge.Unclear},
+		{"shuffled", left, replace(0, len(turn), func(i int) []byte { return turn[i*7%len(turn)].JPEG }), challenge.Unclear},
 		{"late", left, late, challenge.FramesMistimed},
 	} {
-		s.expect(c.name, c.want, []challenge.Observation{s.measure(c.step, c.frames), done[1], done[2]}, selfie, pack)
+		s.expect(c.name, c.want, ending(s.measure(c.step, c.frames)))
 	}
 
 	cancelled, cancel := context.WithCancel(t.Context())
@@ -194,24 +198,18 @@ func TestJudge(t *testing.T) {
 	}
 }
 
-func TestShuffledColoursFailInDaylight(t *testing.T) {
+func TestTremorWithoutAReflectionOnlyLengthensTheTry(t *testing.T) {
 	s := studio{t, enginetest.Shared(t)}
-	colours, _ := challenge.Next(rand.New(rand.NewPCG(1, 1)), true, make([]challenge.Observation, 2))
-	frames := s.perform(head.NewCustomer(s.head("obama.jpg"), head.Lightings()[5], 1), colours)
-	isReordered := func(o challenge.Observation) bool {
-		v, err := challenge.Judge(s.engine.Faces, []challenge.Observation{o}, nil, challenge.Thresholds{})
-		s.must(err)
-		return slices.Contains(v.Findings, challenge.FramesUnsorted)
+	colours, random := drawColours(1), rand.New(rand.NewPCG(1, 1))
+	still := s.head("obama.jpg").Render(head.Pose{Distance: 400}, head.Light{}, head.Camera{})
+	var frames []challenge.Frame
+	for at := 0; at <= colours.DurationMS; at += colours.IntervalMS {
+		shaken := still.Extract(640, 480, picture.Affine(1, 0, 3*random.NormFloat64(), 0, 1, 3*random.NormFloat64()), picture.Replicate)
+		frames = append(frames, challenge.Frame{JPEG: s.encode(shaken.Image(), 85), At: time.Duration(at) * time.Millisecond})
 	}
-	if o := s.measure(colours, frames); isReordered(o) {
-		t.Errorf("frames in order count as reordered: %+v", o.Order)
-	}
-	o := s.measure(colours, edit(frames, func(i int, _ []byte) []byte { return frames[i*7%len(frames)].JPEG }))
-	if !isReordered(o) {
-		t.Errorf("shuffled frames pass: %+v, %+v", o.Order, o.Response)
-	}
-	if o.Response.Correlation = 0.9; isReordered(o) {
-		t.Error("a shaking picture counts as reordered although the face follows the colours")
+	v, err := challenge.Judge(s.engine.Faces, challenge.Try{Flash: true, Done: []challenge.Observation{s.measure(colours, frames)}})
+	if s.must(err); v.Over || v.Last != "" || v.Needed != 5 {
+		t.Errorf("%+v", v)
 	}
 }
 
@@ -222,11 +220,11 @@ func TestLongPathPassesWithoutColours(t *testing.T) {
 	for _, k := range []challenge.Kind{challenge.LookUp, challenge.TurnRight, challenge.TurnRight, challenge.ComeCloser, challenge.TurnLeft} {
 		done = append(done, s.measure(challenge.Movement(k), s.perform(customer, challenge.Movement(k))))
 	}
-	s.expect("five movements", "", done, s.selfie(customer), challenge.Thresholds{})
+	s.expect("five movements", "", challenge.Try{Done: done, Person: s.selfie(customer)})
 }
 
 // The pictures are warped here, so that this test does not depend on the simulator's idea of a photograph.
-func TestPictureShowsNoParallax(t *testing.T) {
+func TestPictureShowsNoDepth(t *testing.T) {
 	s := studio{t, enginetest.Shared(t)}
 	photo := s.decode(enginetest.Asset(t, "samples/obama.jpg")).FitWithin(900)
 	f, _, err := s.engine.Faces.DetectInFrame(t.Context(), photo)
@@ -251,14 +249,27 @@ func TestPictureShowsNoParallax(t *testing.T) {
 		var frames []challenge.Frame
 		for i := range challenge.MinFrames {
 			m := picture.Affine(1, 0, -320, 0, 1, -240).Then(move(0.18 * float64(i))).Then(picture.Affine(k, 0, x, 0, k, y))
-			frames = append(frames, challenge.Frame{JPEG: s.encode(photo.Extract(640, 480, m, picture.Replicate).Image(), 80)})
+			tilted := photo.Extract(640, 480, m, picture.Replicate)
+			frames = append(frames, challenge.Frame{JPEG: s.encode(tilted.Image(), 80), At: time.Duration(i) * 4e8})
 		}
 		for _, kind := range []challenge.Kind{challenge.TurnLeft, challenge.TurnRight} {
-			o := s.measure(challenge.Movement(kind), frames)
-			if p := o.Parallax; p.Fit < 0.9 || math.Abs(p.Left) > 0.01 {
-				t.Errorf("%s, as %s: %+v", name, kind, p)
+			if o := s.measure(challenge.Movement(kind), frames); o.Finding == "" {
+				t.Errorf("%s, as %s: %+v", name, kind, o.Depth)
 			}
-			s.expect(name, challenge.Flat, []challenge.Observation{o}, nil, challenge.Thresholds{})
 		}
+	}
+}
+
+// The mesh takes a bent picture for a turning head, so only the pixels give it away.
+func TestBentPictureIsFlat(t *testing.T) {
+	s := studio{t, enginetest.Shared(t)}
+	sheet := s.head("obama.jpg").Photograph(head.Pose{}, head.Paper).Bent(110, 0)
+	var frames []challenge.Frame
+	for i, yaw := range []float64{-20, -19, 20, 48, 50, 52} {
+		p := sheet.Render(head.Pose{Yaw: yaw, X: 2 * float64(i), Distance: 380}, head.Light{}, head.Camera{})
+		frames = append(frames, challenge.Frame{JPEG: s.encode(p.Image(), 80), At: time.Duration(i) * 4e8})
+	}
+	if o := s.measure(challenge.Movement(challenge.TurnLeft), frames); o.Finding != challenge.Flat {
+		t.Errorf("%q: %+v", o.Finding, o.Depth)
 	}
 }

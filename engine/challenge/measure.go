@@ -1,8 +1,10 @@
 package challenge
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"gatehouse/engine"
@@ -12,29 +14,23 @@ import (
 // Observation is what Measure saw in one step. It holds biometric data, so it must be stored encrypted.
 type Observation struct {
 	Step Step `json:"step"`
-	// Frontal and Peak index the frames worth keeping as evidence: facing the camera, and well into the movement.
-	Frontal int `json:"frontal"`
-	Peak    int `json:"peak"`
-	// TimesMS holds the time of every frame.
-	TimesMS []int64 `json:"times_ms"`
-	// Track has an entry for each frame that shows a face.
-	Track []Pose `json:"track,omitempty"`
-	// Repeated is true if the step repeats a camera picture. Opening identifies its first picture in other steps.
-	Repeated bool   `json:"repeated,omitempty"`
-	Opening  []byte `json:"opening,omitempty"`
-	Order    Order  `json:"order,omitzero"`
+	// Finding says why the step does not count, whoever performed it. It is empty if it does.
+	Finding Finding `json:"finding,omitempty"`
+	// Frontal and Peak index the frames worth keeping as evidence: the first with a face, and one well into the movement.
+	// HasFrontal is true if the former faces the camera.
+	HasFrontal bool `json:"has_frontal"`
+	Frontal    int  `json:"frontal"`
+	Peak       int  `json:"peak"`
 
+	// The rest is measured only as long as there is no finding. Opening identifies the first picture in other steps.
+	Depth     Depth         `json:"-"`
+	Response  Response      `json:"response,omitzero"`
+	Opening   []byte        `json:"opening,omitempty"`
 	Portraits []Portrait    `json:"portraits,omitempty"`
 	Liveness  face.Liveness `json:"liveness,omitzero"`
-	Parallax  Parallax      `json:"parallax,omitzero"`
-	Response  Response      `json:"response,omitzero"`
 }
 
-// The detector takes most of the time, so it searches only this many frames of a step. Nothing moves in the colour step.
-const searchedInMovement, searchedInColours = 8, 5
-
-// Measure measures the frames of a step. Whatever they show is no error, so that the sender learns nothing from one.
-// Error: ErrFrames.
+// Measure measures the frames of a step. Whatever they show is no error. Error: ErrFrames.
 func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (Observation, error) {
 	if err := step.check(); err != nil {
 		return Observation{}, err
@@ -43,36 +39,44 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 	if err != nil {
 		return Observation{}, err
 	}
-	o := Observation{Step: step}
-	searched := min(len(frames), searchedInMovement)
-	if step.Kind == Colours {
-		searched = searchedInColours
-	}
+	var timesMS []int64
 	for _, f := range frames {
-		o.TimesMS = append(o.TimesMS, f.At.Milliseconds())
+		timesMS = append(timesMS, f.At.Milliseconds())
 	}
-	o.Repeated, o.Opening = findRepeats(pictures)
-	o.Order = measureOrder(pictures)
-	t := tracker{faces: e.Faces, pictures: pictures, timesMS: o.TimesMS}
-	seen, err := t.track(ctx, searched)
-	if err != nil {
-		return Observation{}, err
+	seen, err := track(ctx, e.Faces, step.Kind, pictures, timesMS)
+	if err != nil || len(seen) == 0 {
+		return Observation{Step: step, Finding: FaceLost}, err
 	}
-	if len(seen) == 0 {
+	var poses []pose
+	for _, s := range seen {
+		poses = append(poses, s.pose)
+	}
+	peaks := choosePeaks(step.Kind, poses)
+	frontal, peak := &seen[0], &seen[len(seen)/2]
+	if len(peaks) > 0 {
+		peak = &seen[peaks[0]]
+	}
+	o := Observation{Step: step, HasFrontal: math.Abs(frontal.pose.yaw) <= maxStartYaw, Frontal: frontal.index, Peak: peak.index}
+	// A wrong movement comes first, so that what a recording shows later cannot turn it into a free repeat.
+	o.Finding = cmp.Or(checkMovement(step.Kind, poses), checkRecording(step, timesMS, seen))
+	repeated, opening := findRepeats(pictures)
+	switch {
+	case o.Finding != "":
+	case repeated:
+		o.Finding = Unclear
+	case step.Kind == Colours:
+		onFace, behind := measureTints(pictures, seen)
+		if o.Response = measureResponse(step.Colours, timesMS, onFace, behind); !o.Response.isConfirmed() {
+			o.Finding = Unclear
+		}
+	case step.Kind.isSideways():
+		o.Depth = measureDepth(step.Kind, seen, peaks)
+		o.Finding = o.Depth.finding()
+	}
+	if o.Finding != "" {
 		return o, nil
 	}
-	for _, s := range seen {
-		o.Track = append(o.Track, s.pose)
-	}
-	frontal, peak := &seen[0], &seen[choosePeak(step.Kind, o.Track)]
-	o.Frontal, o.Peak = frontal.index, peak.index
-	switch step.Kind {
-	case Colours:
-		onFace, behind := measureTints(pictures, seen)
-		o.Response = measureResponse(step.Colours, o.TimesMS, onFace, behind)
-	case TurnLeft, TurnRight:
-		o.Parallax = measureParallax(frontal, peak)
-	}
+	o.Opening = opening
 	if o.Liveness, err = e.Faces.AssessLiveness(ctx, frontal.picture, &frontal.face); err != nil {
 		return Observation{}, fmt.Errorf("assessing liveness: %w", err)
 	}
@@ -82,22 +86,60 @@ func Measure(ctx context.Context, e *engine.Engine, step Step, frames []Frame) (
 	return o, nil
 }
 
+// checkMovement returns why a track does not show the movement that was asked for, or "".
+func checkMovement(asked Kind, track []pose) Finding {
+	switch first := firstMovement(track); {
+	case math.Abs(track[0].yaw) > maxStartYaw:
+		return Unclear
+	case asked == Colours:
+	case first == "":
+		return NoMovement
+	case first != asked:
+		return WrongMovement
+	case !isContinuous(asked, track):
+		return Unclear
+	}
+	return ""
+}
+
+// checkRecording returns why the frames do not show one face throughout a step, or "".
+func checkRecording(step Step, timesMS []int64, seen []sighting) Finding {
+	// companionSize is the size of a face at 60 cm, when the customer's is at 35 cm. The next in a queue is further away.
+	const companionSize = 0.6
+	companions := 0
+	for _, s := range seen {
+		if s.second >= companionSize {
+			companions++
+		}
+	}
+	switch {
+	case !isEvenlyTimed(step, timesMS):
+		return FramesMistimed
+	// The detector loses a face in profile, or one that overfills the frame, so a customer who overshoots may be missing
+	// from more than half of a step. The start must be seen.
+	case len(seen) < 3 || 4*len(seen) < len(timesMS) || seen[0].pose.atMS > timesMS[0]+latestStartMS:
+		return FaceLost
+	case companions > 1: // one sighting may be the detector's error
+		return SeveralPeople
+	}
+	return ""
+}
+
 // Limits of the frames' times, in milliseconds.
 const (
 	// latestStartMS is about the time to read an instruction and begin to move. A later frame may miss the start.
 	latestStartMS = 700
 	// longestGapMS lets a slow phone stall for a second. A whole turn and return could hide in a longer gap.
 	longestGapMS = 1300
-	// longestStepMS lets a page wait for a customer who is slow.
-	longestStepMS = 8000
-	// shortestShare is the part of a step that remains if a slow phone stalls for its last second.
+	// shortestMovementMS is a quick reaction and a brisk turn, and longestStepMS lets a page wait for a customer who is slow.
+	shortestMovementMS, longestStepMS = 600, 8000
+	// shortestShare is the part of the colours that remains if a slow phone stalls for their last second.
 	shortestShare = 0.7
 )
 
 // isEvenlyTimed reports whether the frames' times rise and cover the step.
-func (o *Observation) isEvenlyTimed() bool {
-	t := o.TimesMS
-	if len(t) == 0 || t[0] < 0 || t[0] > latestStartMS || !slices.IsSorted(t) {
+func isEvenlyTimed(step Step, t []int64) bool {
+	if t[0] < 0 || t[0] > latestStartMS || !slices.IsSorted(t) {
 		return false
 	}
 	for i := 1; i < len(t); i++ {
@@ -105,6 +147,9 @@ func (o *Observation) isEvenlyTimed() bool {
 			return false
 		}
 	}
-	last := t[len(t)-1]
-	return float64(last) >= shortestShare*float64(o.Step.DurationMS) && last <= longestStepMS
+	last, least := t[len(t)-1], int64(shortestMovementMS)
+	if step.Kind == Colours {
+		least = int64(shortestShare * float64(step.DurationMS))
+	}
+	return least <= last && last <= longestStepMS
 }

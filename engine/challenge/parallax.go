@@ -2,42 +2,20 @@ package challenge
 
 import "math"
 
-// Parallax is how far the nose moved against the rest of the face, between the frontal frame and the peak. It is
-// measured on pixels, because a landmark model infers depth from a tilted picture too.
-type Parallax struct {
-	// Left is the shift to the customer's left in eye distances, beyond what any smooth surface explains.
-	Left float64 `json:"left"`
-	// Fit is the correlation of the two faces' textures after registration.
-	Fit float64 `json:"fit"`
-}
-
-const (
-	// minParallax is half of the least that a head shows. A low nose stands 10 mm above the curve of the cheeks, and at
-	// the least turn it moves by 10 mm × tan 14° = 0.04 eye distances. On a picture, flat or bent, it does not move.
-	minParallax = 0.02
-	// minFit separates a registration that found the face from one that failed, whose parallax means nothing. Blinks,
-	// reflections in glasses and moving shadows spoil less than half of a face.
-	minFit = 0.5
-)
-
-// showsDepth reports whether the nose moved in the direction of the step.
-func (p Parallax) showsDepth(k Kind) bool {
-	return p.Fit >= minFit && (k == TurnLeft && p.Left >= minParallax || k == TurnRight && p.Left <= -minParallax)
-}
-
 // A displacement is a weighted sum of these terms: 1, u, v, u², uv and v², which describe any view of a flat or bent
-// picture to second order, and the relief of a nose.
+// picture to second order, a fold along the nose, and the relief of a nose.
 const (
-	terms    = 7
+	terms    = 8
 	noseTerm = terms - 1
 )
 
 // warp holds the weights of the terms for the displacement in u, and then for that in v.
 type warp [2 * terms]float64
 
-// measureParallax registers the two faces twice: starting as if they were flat, and as the landmarks suggest. The better
-// fit wins, so that wrong landmarks cannot lend depth to a picture.
-func measureParallax(frontal, peak *sighting) Parallax {
+// measureParallax returns how far the nose has moved to the customer's left, in eye distances and beyond what any sheet of
+// paper explains, and the correlation of the two faces' textures after registration. It registers them twice: starting as if
+// they were flat, and as the landmarks suggest. The better fit wins, so that wrong landmarks cannot lend depth to a picture.
+func measureParallax(frontal, peak *sighting) (left, fit float64) {
 	u0, v0 := locateNose(&frontal.face)
 	u1, v1 := locateNose(&peak.face)
 	var starts [2]warp
@@ -53,7 +31,7 @@ func measureParallax(frontal, peak *sighting) Parallax {
 	if fits[1] > fits[0] {
 		best = 1
 	}
-	return Parallax{Left: round(starts[best][noseTerm]), Fit: round(fits[best])}
+	return starts[best][noseTerm], fits[best]
 }
 
 // sample is a pixel of the frontal face, with its gradient by u and v and the terms' values.
@@ -83,7 +61,7 @@ func sampleFace(p plane, noseU, noseV float64) []sample {
 			samples = append(samples, sample{
 				float64(x), float64(y), float64(p.pix[i]),
 				float64(p.pix[i+1]-p.pix[i-1]) * scale / 2, float64(p.pix[i+p.side]-p.pix[i-p.side]) * scale / 2,
-				[terms]float64{1, u, w, u * u, u * w, w * w, math.Exp(-(a*a + b*b) / 2)},
+				[terms]float64{1, u, w, u * u, u * w, w * w, math.Abs(u - noseU), math.Exp(-(a*a + b*b) / 2)},
 			})
 		}
 	}
@@ -94,11 +72,11 @@ func sampleFace(p plane, noseU, noseV float64) []sample {
 // weights let it ignore what only one frame shows, such as a blink.
 func register(fixed []sample, moving plane, w warp) (warp, float64) {
 	const maxSteps, converged = 12, 0.001 // eye distances
+	const damping = 1                     // keeps a face without texture solvable
 	scale := float64(moving.side) / planeSpan
 	var correlation float64
 	for range maxSteps {
-		var hessian [len(w)]warp
-		var descent warp
+		var equations normalEquations
 		var fm, ff, mm float64
 		for i := range fixed {
 			s := &fixed[i]
@@ -111,18 +89,11 @@ func register(fixed []sample, moving plane, w warp) (warp, float64) {
 			m := moving.at(s.x+du*scale, s.y+dv*scale)
 			fm, ff, mm = fm+s.value*m, ff+s.value*s.value, mm+m*m
 			residual := s.value - m
-			weight := 1 / (1 + residual*residual)
-			for k := range slope {
-				weighted := weight * slope[k]
-				descent[k] += weighted * residual
-				for j := k; j < len(slope); j++ {
-					hessian[k][j] += weighted * slope[j]
-				}
-			}
+			equations.add(&slope, residual, 1/(1+residual*residual))
 		}
 		correlation = fm / math.Sqrt(ff*mm+1e-9)
 		largest := 0.0
-		for k, step := range solve(hessian, descent) {
+		for k, step := range equations.solve(damping) {
 			w[k] += step
 			largest = max(largest, math.Abs(step))
 		}
@@ -133,9 +104,26 @@ func register(fixed []sample, moving plane, w warp) (warp, float64) {
 	return w, correlation
 }
 
-// solve returns x with a·x = b, given the upper triangle of a symmetric a without negative eigenvalues.
-func solve(a [2 * terms]warp, b warp) warp {
-	const damping = 1 // keeps a face without texture solvable
+// normalEquations collects a weighted problem of least squares. a holds only its upper triangle.
+type normalEquations struct {
+	a [2 * terms]warp
+	b warp
+}
+
+// add asks that row·x be value.
+func (e *normalEquations) add(row *warp, value, weight float64) {
+	for k := range row {
+		weighted := weight * row[k]
+		e.b[k] += weighted * value
+		for j := k; j < len(row); j++ {
+			e.a[k][j] += weighted * row[j]
+		}
+	}
+}
+
+// solve returns the best x. The damping pulls it towards 0.
+func (e normalEquations) solve(damping float64) warp {
+	a, b := e.a, e.b
 	for i := range a {
 		a[i][i] += damping
 		for row := i + 1; row < len(a); row++ {

@@ -2,9 +2,11 @@ package challenge
 
 import (
 	"context"
+	"errors"
 	"math"
 	"slices"
 
+	"gatehouse/engine"
 	"gatehouse/engine/face"
 )
 
@@ -13,12 +15,10 @@ import (
 type Portrait struct {
 	Model  string `json:"model"`
 	Vector []byte `json:"vector"`
-	// Turn is the angle, in degrees, between the face and the camera.
-	Turn float64 `json:"turn"`
 }
 
-func newPortrait(t face.Template, turn float64) Portrait {
-	p := Portrait{Model: t.Model, Turn: round(turn)}
+func newPortrait(t face.Template) Portrait {
+	p := Portrait{Model: t.Model}
 	largest := float64(max(slices.Max(t.Vector), -slices.Min(t.Vector)))
 	for _, v := range t.Vector {
 		p.Vector = append(p.Vector, byte(int8(math.Round(float64(v)/largest*math.MaxInt8))))
@@ -38,25 +38,42 @@ func (p Portrait) template() face.Template {
 	return t
 }
 
+// EmbedFrame returns the template of a frame as a verification computes it, or nil if it has no usable face.
+func EmbedFrame(ctx context.Context, e *engine.Engine, frame []byte) (*face.Template, error) {
+	p, err := e.Decode(ctx, frame)
+	if err != nil {
+		return nil, err
+	}
+	found, err := e.Faces.Detect(ctx, p)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	t, err := e.Faces.Embed(ctx, p, &found[0])
+	if errors.Is(err, face.ErrDegenerate) {
+		return nil, nil
+	}
+	return &t, err
+}
+
 // takePortraits computes the templates of the frames that stand for all others, because a template of every frame would
 // take several times the budget. It starts with the peak, which proves the movement, and adds the face that looks least like
-// it. A third is added if it looks like neither: a face in mid-turn lies between the two, another person does not.
+// it, unless all look alike. A third is added if it looks like neither: a face in mid-turn lies between the two, another person does not.
 func takePortraits(ctx context.Context, faces *face.Analyser, seen []sighting, peak *sighting) ([]Portrait, error) {
 	const maxPortraits, outlierShare = 3, 0.9
 	looks, distances := map[*sighting]plane{}, map[*sighting]float64{}
 	for i := range seen {
-		if s := &seen[i]; s == peak || math.Abs(s.pose.Yaw) <= maxReliableYaw {
+		if s := &seen[i]; s == peak || math.Abs(s.pose.yaw) <= maxReliableYaw {
 			looks[s], distances[s] = extractLook(s), math.Inf(1)
 		}
 	}
 	var portraits []Portrait
-	var span float64
+	span := minStrangeness
 	for next := peak; next != nil && len(portraits) < maxPortraits; {
 		t, err := faces.Embed(ctx, next.picture, &next.face)
 		if err != nil {
 			return nil, err
 		}
-		portraits = append(portraits, newPortrait(t, math.Hypot(next.pose.Yaw, next.pose.Pitch-seen[0].pose.Pitch)))
+		portraits = append(portraits, newPortrait(t))
 		last, furthest := looks[next], outlierShare*span
 		next = nil
 		for i := range seen {

@@ -3,6 +3,7 @@ package challenge
 import (
 	"math"
 
+	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 )
 
@@ -15,6 +16,25 @@ type plane struct {
 
 // planeTop and planeSpan are the least v, and the range of u and v.
 const planeTop, planeSpan = -0.5, 2.0
+
+// faceAxes returns the point between the eyes, the vector from eye to eye, and the vector down to the mouth.
+func faceAxes(f *face.Face) (origin, across, down face.Point) {
+	l := &f.Landmarks
+	for i := range origin {
+		origin[i] = (l[0][i] + l[1][i]) / 2
+		across[i] = l[1][i] - l[0][i]
+		down[i] = (l[3][i]+l[4][i])/2 - origin[i]
+	}
+	return origin, across, down
+}
+
+// locateNose returns the nose's tip in face coordinates. No affine change of a flat picture alters them.
+func locateNose(f *face.Face) (u, v float64) {
+	origin, across, down := faceAxes(f)
+	x, y := f.Landmarks[2][0]-origin[0], f.Landmarks[2][1]-origin[1]
+	area := across[0]*down[1] - across[1]*down[0]
+	return (x*down[1] - y*down[0]) / area, (y*across[0] - x*across[1]) / area
+}
 
 // faceTransform maps the pixels of a plane to those of the frame.
 func faceTransform(s *sighting, side int) picture.Transform {

@@ -28,16 +28,27 @@ func (a *Analyser) DetectInFrame(ctx context.Context, p *picture.Picture) (f Fac
 	return f, second, err
 }
 
-// FollowInFrame locates the face in a frame between two others, at a fraction of the cost of DetectInFrame, which must
-// have found before and after. share is the frame's position between them, 0 to 1. It assumes that the face is there.
-func (a *Analyser) FollowInFrame(ctx context.Context, p *picture.Picture, before, after *Face, share float64) (Face, error) {
-	mix := func(x, y float64) float64 { return x + share*(y-x) }
-	x, y, from, to := before.box, after.box, before.mesh.crop(), after.mesh.crop()
-	f := Face{Score: min(before.Score, after.Score), box: Box{mix(x.X, y.X), mix(x.Y, y.Y), mix(x.W, y.W), mix(x.H, y.H)}}
-	c := meshCrop{Point{mix(from.centre[0], to.centre[0]), mix(from.centre[1], to.centre[1])}, mix(from.side, to.side), mix(from.roll, to.roll)}
-	err := a.locateInFrame(ctx, newRotatedView(p, 0), &f, c)
-	return f, err
+// FollowInFrame locates the face of an earlier frame in p, at a fraction of the cost of DetectInFrame. Error: ErrNoFace, if the
+// face is not clearly near its old place.
+func (a *Analyser) FollowInFrame(ctx context.Context, p *picture.Picture, before *Face) (Face, error) {
+	const minPresence = 8
+	f, from := Face{Score: before.Score, box: before.box}, before.mesh.crop()
+	v := newRotatedView(p, 0)
+	if err := a.locateInFrame(ctx, v, &f, from); err != nil {
+		return f, err
+	}
+	to := f.mesh.crop()
+	if f.mesh.Presence < minPresence {
+		return f, ErrNoFace
+	}
+	k := to.side / from.side
+	f.box = Box{to.centre[0] + k*(f.box.X-from.centre[0]), to.centre[1] + k*(f.box.Y-from.centre[1]), k * f.box.W, k * f.box.H}
+	f.mapToOriginal(v)
+	return f, nil
 }
+
+// Mesh returns the surface of a face that was found in a frame.
+func (f *Face) Mesh() *Mesh { return f.mesh }
 
 // locateInFrame takes the landmarks from the mesh with every pack, so that a movement is measured alike with all of them.
 func (a *Analyser) locateInFrame(ctx context.Context, v *rotatedView, f *Face, c meshCrop) (err error) {

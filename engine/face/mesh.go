@@ -127,12 +127,29 @@ func (m *Mesh) Angles() (yaw, pitch, roll float64) {
 	return recede(m.mean(leftEyeOuter, leftCheek), m.mean(rightEyeOuter, rightCheek)), recede(m.Points[chin], m.Points[forehead]), degrees * m.roll()
 }
 
+// Size returns the root mean square of the points' distances from their centre, which a turn hardly changes.
+func (m *Mesh) Size() float64 {
+	var variance float64
+	for k := range 3 {
+		var sum, squares float64
+		for _, p := range &m.Points {
+			sum, squares = sum+p[k]/MeshPoints, squares+p[k]*p[k]/MeshPoints
+		}
+		variance += squares - sum*sum
+	}
+	return math.Sqrt(variance)
+}
+
+// EyeSpan returns the distance between the outer corners of the eyes, in space.
+func (m *Mesh) EyeSpan() float64 { return m.distance(leftEyeOuter, rightEyeOuter) }
+
+func (m *Mesh) distance(a, b int) float64 {
+	p, q := m.Points[a], m.Points[b]
+	return math.Hypot(math.Hypot(p[0]-q[0], p[1]-q[1]), p[2]-q[2]) + 1e-9
+}
+
 // lidOpening returns the gap between the lids of the less open eye, in widths of the eye.
 func (m *Mesh) lidOpening() float64 {
-	distance := func(a, b int) float64 {
-		p, q := m.Points[a], m.Points[b]
-		return math.Hypot(math.Hypot(p[0]-q[0], p[1]-q[1]), p[2]-q[2]) + 1e-9
-	}
-	left := distance(leftLidTop, leftLidBottom) / distance(leftEyeOuter, leftEyeInner)
-	return min(left, distance(rightLidTop, rightLidBottom)/distance(rightEyeOuter, rightEyeInner))
+	left := m.distance(leftLidTop, leftLidBottom) / m.distance(leftEyeOuter, leftEyeInner)
+	return min(left, m.distance(rightLidTop, rightLidBottom)/m.distance(rightEyeOuter, rightEyeInner))
 }

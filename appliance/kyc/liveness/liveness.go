@@ -1,8 +1,8 @@
 // Package liveness runs the challenge of a session: it reveals one random step at a time, binds the frames to the
 // try's nonce, to their order and to the server's clock, and has package challenge judge them.
 //
-// All of its state is in the session's row, so any node can serve the next request. It must never tell a caller why a
-// try failed, or whether the last one passed. Its callers check that the session is theirs, and that consent is given.
+// All of its state is in the session's row, so any node can serve the next request. It must never tell a caller of a
+// suspicion, or whether the last try passed. Its callers check that the session is theirs, and that consent is given.
 package liveness
 
 import (

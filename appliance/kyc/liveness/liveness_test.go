@@ -147,7 +147,9 @@ func TestPassAfterAFailure(t *testing.T) {
 	s := newSandbox(t)
 	s.want(liveness.StatusOf(s.row()), liveness.None, 3)
 	st := s.step(s.start(), s.bad, span)
-	s.want(st, liveness.Running, 3) // a wrong step must not show at once
+	if s.want(st, liveness.Running, 3); st.Step.Counted != 1 || st.Step.Needed != 5 || st.Step.Repeat != "" {
+		t.Errorf("after one movement: %+v", st.Step)
+	}
 	s.want(s.finish(st), liveness.TryAgain, 2)
 	first := s.row().Evidence
 
@@ -159,7 +161,7 @@ func TestPassAfterAFailure(t *testing.T) {
 	s.want(s.start(), liveness.Finished, 0)
 	row, tries := s.row(), s.tries()
 	if !row.Challenge.Passed || row.Challenge.Running != nil || len(row.Evidence) != 5 || len(tries) != 2 ||
-		tries[0].Result != measurement.TryFailed || tries[1].Result != measurement.TryPassed || len(tries[1].Steps) != 5 {
+		tries[0].Result != measurement.TryFailed || tries[1].Result != measurement.TryPassed || len(tries[1].Steps) < 5 {
 		t.Errorf("%v\n%+v", row, tries)
 	}
 	if _, err := s.Store.ReadEvidence(t.Context(), row, first[0]); err == nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -36,6 +37,10 @@ type runningTry struct {
 	Step    challenge.Step `json:"step"`
 	ShownAt time.Time      `json:"shown_at"`
 	ShownBy string         `json:"shown_by"` // the node whose clock gave ShownAt
+	// Counted, Needed and Last are those of the verdict so far.
+	Counted int               `json:"counted"`
+	Needed  int               `json:"needed"`
+	Last    challenge.Finding `json:"last,omitempty"`
 	// SimulatesFailure is set once a test tenant has sent a specimen other than the approved one.
 	SimulatesFailure bool `json:"simulates_failure,omitempty"`
 }
@@ -99,7 +104,7 @@ func (p *progress) try() *measurement.ChallengeTry { return &p.tries[len(p.tries
 func (p *progress) status() *Status {
 	s := StatusOf(p.row)
 	if r := p.running; r != nil {
-		s.Nonce, s.Previous, s.Step = r.Nonce, p.try().Chain, newPrompt(len(r.Done)+1, r.Step)
+		s.Nonce, s.Previous, s.Step = r.Nonce, p.try().Chain, newPrompt(r)
 	}
 	return s
 }
@@ -116,6 +121,23 @@ func (p *progress) addEvent(action audit.Action) *command.Event {
 	e.Subject, e.Facts = p.row.Subject, map[string]string{"try": strconv.Itoa(len(p.tries))}
 	p.events = append(p.events, e)
 	return e
+}
+
+// conclude ends the running try with its verdict. One that could not be measured uses up a try, but does not count as failed.
+func (p *progress) conclude(v challenge.Verdict) {
+	var findings []string
+	for _, f := range v.Findings {
+		findings = append(findings, string(f))
+	}
+	switch {
+	case v.Passed:
+		p.end(measurement.TryPassed)
+	case slices.ContainsFunc(v.Findings, challenge.Finding.IsEvidence):
+		p.end(measurement.TryFailed, findings...)
+	default:
+		p.row.Challenge.Failures++
+		p.end(measurement.TryInterrupted, findings...)
+	}
 }
 
 // end ends the running try.

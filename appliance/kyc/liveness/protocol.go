@@ -55,6 +55,11 @@ type Prompt struct {
 	IntervalMS int      `json:"interval_ms"` // between frames
 	MinFrames  int      `json:"min_frames"`
 	MaxFrames  int      `json:"max_frames"`
+	// Counted is the number of movements that count so far, and Needed how many it takes. Needed can grow.
+	Counted int `json:"counted"`
+	Needed  int `json:"needed"`
+	// Repeat is set if the last movement did not count: "further", "other_movement" or "unclear". It never names a suspicion.
+	Repeat string `json:"repeat,omitempty"`
 }
 
 // Manifest binds the frames of a step to the try, to their order and to their times.
@@ -149,8 +154,19 @@ func (m *Manifest) span() (span time.Duration) {
 
 func (f ManifestFrame) at() time.Duration { return time.Duration(f.AtMS) * time.Millisecond }
 
-func newPrompt(number int, s challenge.Step) *Prompt {
-	p := &Prompt{Number: number, Action: string(s.Kind), DurationMS: s.DurationMS, IntervalMS: s.IntervalMS, MinFrames: MinFrames, MaxFrames: MaxFrames}
+func newPrompt(r *runningTry) *Prompt {
+	s := r.Step
+	p := &Prompt{Number: len(r.Done) + 1, Action: string(s.Kind), DurationMS: s.DurationMS, IntervalMS: s.IntervalMS, MinFrames: MinFrames,
+		MaxFrames: MaxFrames, Counted: r.Counted, Needed: r.Needed}
+	switch r.Last {
+	case "":
+	case challenge.NoMovement:
+		p.Repeat = "further"
+	case challenge.WrongMovement:
+		p.Repeat = "other_movement"
+	default:
+		p.Repeat = "unclear"
+	}
 	for _, c := range s.Colours {
 		p.Colours, p.ColourMS = append(p.Colours, "#"+hex.EncodeToString(c[:])), int(challenge.ColourTime.Milliseconds())
 	}

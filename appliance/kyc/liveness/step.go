@@ -16,9 +16,7 @@ import (
 	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/engine"
 	"gatehouse/engine/challenge"
-	"gatehouse/engine/face"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
@@ -38,15 +36,17 @@ func (s *Service) begin(p *progress, noFlash bool) error {
 		return err
 	}
 	chain := sha256.Sum256(append([]byte(p.row.Id), nonce[:]...))
-	p.running = &runningTry{Nonce: hex.EncodeToString(nonce[:]), Model: pack.Model()}
+	p.running = &runningTry{Nonce: hex.EncodeToString(nonce[:]), Model: pack.Model() + method}
 	// A try counts as interrupted until it is judged, so that nothing must be written if it is abandoned.
 	p.tries = append(p.tries, measurement.ChallengeTry{StartedAt: s.store.Now().UTC().Truncate(time.Second), Result: measurement.TryInterrupted,
 		NoFlash: noFlash, Chain: hex.EncodeToString(chain[:])})
 	p.row.Challenge.Draws++
 	p.addEvent(audit.LivenessStart)
-	_, err = s.draw(p)
-	return err
+	return s.advance(p, pack)
 }
+
+// method marks the tries of this way of judging. A node of a release with another way then ends them as interrupted, and the reverse.
+const method = " by mesh"
 
 func (s *Service) randomBytes() (b [32]byte, err error) {
 	if _, err := io.ReadFull(s.store.Rand, b[:]); err != nil {
@@ -55,14 +55,21 @@ func (s *Service) randomBytes() (b [32]byte, err error) {
 	return b, nil
 }
 
-// draw draws the next step. It reports false if the try is complete.
-func (s *Service) draw(p *progress) (more bool, err error) {
-	seed, err := s.randomBytes()
+// advance judges the try so far, and ends it or draws its next step. The selfie is left to the verification, because it can
+// still be replaced.
+func (s *Service) advance(p *progress, pack *modelset.Pack) error {
+	v, err := s.judge(p, pack)
 	if err != nil {
-		return false, err
+		return err
 	}
-	p.running.Step, more = challenge.Next(rand.New(rand.NewChaCha8(seed)), !p.try().NoFlash, p.running.Done)
-	return more, nil
+	if v.Over {
+		p.conclude(v)
+		return nil
+	}
+	seed, err := s.randomBytes()
+	r := p.running
+	r.Step, r.Counted, r.Needed, r.Last = challenge.Next(rand.New(rand.NewChaCha8(seed)), v), v.Counted, v.Needed, v.Last
+	return err
 }
 
 // answer applies the frames of the step that is due, and returns those to keep.
@@ -88,15 +95,16 @@ func (s *Service) answer(ctx context.Context, p *progress, m *Manifest, frames [
 	if err != nil {
 		return nil, err
 	}
-	r.Done, p.try().Steps = append(r.Done, o), append(p.try().Steps, string(r.Step.Kind))
+	r.Done = append(r.Done, o)
 	r.SimulatesFailure = r.SimulatesFailure || outcome != "" && outcome != specimen.Approved
 	e := p.addEvent(audit.LivenessStep)
 	e.Facts["step"], e.Facts["frames"], e.Facts["chain"] = strconv.Itoa(m.Step), strconv.Itoa(len(frames)), p.try().Chain
-	kept := chooseFrames(m.Step, o, frames, outcome)
-	if more, err := s.draw(p); more || err != nil {
-		return kept, err
+	var kept []keptFrame
+	if r.Face != nil || outcome != "" {
+		p.try().Steps = append(p.try().Steps, string(r.Step.Kind))
+		kept = chooseFrames(len(p.try().Steps), o, frames, outcome)
 	}
-	return kept, s.judge(p, pack)
+	return kept, s.advance(p, pack)
 }
 
 // packOf returns the pack with a template space, or nil if it is no longer in use. A try stays with its pack
@@ -107,7 +115,7 @@ func (s *Service) packOf(model string) (*modelset.Pack, error) {
 		return nil, err
 	}
 	for _, pack := range []*modelset.Pack{set.Active, set.Other} {
-		if pack != nil && pack.Model() == model {
+		if pack != nil && pack.Model()+method == model {
 			return pack, nil
 		}
 	}
@@ -131,7 +139,10 @@ func (s *Service) measure(ctx context.Context, p *progress, pack *modelset.Pack,
 		if err != nil {
 			return o, "", err
 		}
-		return challenge.Observation{Step: p.running.Step}, found.Name, nil
+		if o.Step = p.running.Step; o.Step.Kind == challenge.Colours {
+			o.Finding = challenge.Unclear // so that an app meets the long path
+		}
+		return o, found.Name, nil
 	}
 	timed := make([]challenge.Frame, len(frames))
 	for i, data := range frames {
@@ -139,30 +150,13 @@ func (s *Service) measure(ctx context.Context, p *progress, pack *modelset.Pack,
 	}
 	ctx = onnx.Claim{Owner: p.row.Tenant, Background: test == state.LoadTestTenant}.Context(ctx)
 	o, err = challenge.Measure(ctx, pack.Engine, p.running.Step, timed)
-	if err == nil && m.Step == 1 {
-		p.running.Face, err = embedLargestFace(ctx, pack.Engine, frames[o.Frontal])
+	if err == nil && o.HasFrontal && p.running.Face == nil {
+		p.running.Face, err = challenge.EmbedFrame(ctx, pack.Engine, frames[o.Frontal])
 	}
 	if errors.Is(err, challenge.ErrFrames) || picture.IsRefusal(err) {
 		err = problem.New(problem.NotAPicture, "%v", err).WithField("frame").WithAdvice("send JPEG frames of about 640 px")
 	}
 	return o, "", err
-}
-
-// embedLargestFace returns the template of a frame as the verification will compute it, or nil if it has no usable face.
-func embedLargestFace(ctx context.Context, e *engine.Engine, frame []byte) (*face.Template, error) {
-	p, err := e.Decode(ctx, frame)
-	if err != nil {
-		return nil, err
-	}
-	found, err := e.Faces.Detect(ctx, p)
-	if err != nil || len(found) == 0 {
-		return nil, err
-	}
-	t, err := e.Faces.Embed(ctx, p, &found[0])
-	if errors.Is(err, face.ErrDegenerate) {
-		return nil, nil
-	}
-	return &t, err
 }
 
 // chooseFrames picks a step's evidence. The first slot shows the customer facing the camera, and each further one a
@@ -178,39 +172,19 @@ func chooseFrames(step int, o challenge.Observation, frames [][]byte, outcome st
 	return kept
 }
 
-// judge ends a complete try. The selfie is left to the verification, because it can still be replaced.
-func (s *Service) judge(p *progress, pack *modelset.Pack) error {
-	v, err := s.verdict(p, pack)
-	if err != nil {
-		return err
+func (s *Service) judge(p *progress, pack *modelset.Pack) (challenge.Verdict, error) {
+	r := p.running
+	t := challenge.Try{Flash: !p.try().NoFlash, Done: r.Done, Person: r.Face}
+	if r.Face != nil {
+		own, err := s.policies.For(p.row.Tenant, pack.Calibration())
+		if err != nil {
+			return challenge.Verdict{}, err
+		}
+		t.Match = own.Thresholds[ruleset.Match]
 	}
-	result, findings := measurement.TryFailed, []string(nil)
-	if v.Passed {
-		result = measurement.TryPassed
-	}
-	for _, f := range v.Findings {
-		findings = append(findings, string(f))
-	}
-	p.end(result, findings...)
-	return nil
-}
-
-func (s *Service) verdict(p *progress, pack *modelset.Pack) (challenge.Verdict, error) {
-	switch test, err := s.store.TestKind(p.row.Tenant); {
-	case err != nil:
-		return challenge.Verdict{}, err
-	case p.running.SimulatesFailure:
-		return challenge.Verdict{Findings: []challenge.Finding{challenge.WrongMovement}}, nil
-	case test == state.SpecimenTenant:
-		return challenge.Verdict{Passed: true}, nil
-	}
-	own, err := s.policies.For(p.row.Tenant, pack.Calibration())
-	if err != nil {
-		return challenge.Verdict{}, err
-	}
-	v, err := challenge.Judge(pack.Faces, p.running.Done, p.running.Face, challenge.Thresholds{Match: own.Thresholds[ruleset.Match]})
-	if v.Passed && p.running.Face == nil { // another pack might find a face there, which nobody has checked
-		v.Passed, v.Findings = false, []challenge.Finding{challenge.FaceLost}
+	v, err := challenge.Judge(pack.Faces, t)
+	if v.Over && r.SimulatesFailure {
+		v.Passed, v.Findings = false, []challenge.Finding{challenge.WrongMovement}
 	}
 	return v, err
 }

@@ -13,7 +13,7 @@ import (
 const (
 	TryPassed      = "passed"
 	TryFailed      = "failed"
-	TryInterrupted = "interrupted" // not judged: it was abandoned, a step came late, or its link was replaced
+	TryInterrupted = "interrupted" // not judged: it was abandoned or not measurable, a step came late, or its link was replaced
 )
 
 // These are the findings of the server, beside those of package challenge.

@@ -58,18 +58,20 @@ func challengeSteps() []Label {
 
 func challengeFindings() []Label {
 	return []Label{
-		{string(challenge.Incomplete), "steps are missing"},
 		{string(challenge.FaceLost), "the face was often not visible"},
 		{string(challenge.SeveralPeople), "several people were in the picture"},
-		{string(challenge.PersonChanged), "the person changed"},
-		{string(challenge.NotTheSelfie), "the first frame shows another person than the others"},
+		{string(challenge.FramesMistimed), "the frames did not cover a step evenly"},
+		{string(challenge.NoMovement), "the head did not move far enough"},
+		{string(challenge.Unclear), "the frames were not clear enough to be measured"},
 		{string(challenge.WrongMovement), "a movement was not the one asked for"},
 		{string(challenge.Flat), "the face turned like a flat picture"},
-		{string(challenge.WrongColours), "the face reflected other colours than were shown"},
+		{string(challenge.PersonChanged), "the person changed"},
 		{string(challenge.FramesRepeated), "frames were repeated"},
-		{string(challenge.FramesUnsorted), "frames were out of order"},
-		{string(challenge.FramesMistimed), "the frames did not cover a step evenly"},
 		{string(challenge.NotLive), "the frames look like a print or a screen"},
+		// Only stored tries have the next three.
+		{"not_the_selfie", "the first frame shows another person than the others"},
+		{"wrong_colours", "the face reflected other colours than were shown"},
+		{"frames_reordered", "frames were out of order"},
 		{measurement.FindingEarly, "frames arrived before they can have been recorded"},
 		{measurement.FindingLate, "a step arrived too late"},
 		{measurement.FindingModelsChanged, "the models were replaced meanwhile"},

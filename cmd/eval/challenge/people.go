@@ -7,79 +7,116 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+	"time"
 
-	"gatehouse/engine/face"
+	"gatehouse/engine/challenge"
 	"gatehouse/engine/picture"
-	"gatehouse/engine/specimen/head"
 )
 
-// londonDir holds GROUP/NUMBER_neutral.jpg and GROUP/NUMBER_smiling.jpg for each person.
-const londonDir = "faces/london"
+const (
+	londonDir = "faces/london"        // GROUP/NUMBER_EXPRESSION.jpg
+	turnedDir = "faces/london-turned" // EXPRESSION_SIDE_3quarter/NUMBER_*.jpg, for the odd numbers
+)
 
-type person struct {
-	number, group    string
-	neutral, smiling string // paths
-}
+type person struct{ number, group, stem string }
 
-// listPeople returns the people with an even number, or those with an odd one for tuning, in the order of their
-// numbers. most limits them, unless it is 0.
-func listPeople(dir string, tuning bool, most int) ([]person, error) {
+func (p person) isOdd() bool { return p.number[len(p.number)-1]%2 == 1 }
+
+// listPeople returns the people of the London set, in the order of their numbers.
+func listPeople(dir string) (people []person, err error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*", "*_neutral.jpg"))
-	if err != nil {
-		return nil, err
-	}
-	var people []person
 	for _, path := range paths {
 		stem := strings.TrimSuffix(path, "_neutral.jpg")
-		if n, err := strconv.Atoi(filepath.Base(stem)); err == nil && n%2 == 1 == tuning {
-			people = append(people, person{filepath.Base(stem), filepath.Base(filepath.Dir(path)), path, stem + "_smiling.jpg"})
-		}
+		people = append(people, person{filepath.Base(stem), filepath.Base(filepath.Dir(path)), stem})
 	}
 	slices.SortFunc(people, func(a, b person) int { return cmp.Compare(a.number, b.number) })
-	return people[:min(len(people), cmp.Or(most, len(people)))], nil
+	return people, err
 }
 
-// neighbour returns the next person of the same group, who is harder to tell apart than any other.
-func (e *evaluation) neighbour(i int) (person, bool) {
-	for n := 1; n < len(e.people); n++ {
-		if other := e.people[(i+n)%len(e.people)]; other.group == e.people[i].group {
-			return other, true
+// choose returns the people with an odd or an even number, as far as the options allow. Every other odd one is for tuning.
+func (e *evaluation) choose(all []person, odd bool) (people []person) {
+	all = slices.DeleteFunc(slices.Clone(all), func(p person) bool { return p.isOdd() != odd })
+	for i, p := range all {
+		if e.Only == "" || i%2 == 0 {
+			people = append(people, p)
 		}
 	}
-	return person{}, false
+	return people[:min(len(people), cmp.Or(e.People, len(people)))]
 }
 
-func (e *evaluation) model(ctx context.Context, path string, seed uint64) (*head.Head, error) {
+func readPicture(ctx context.Context, path string) (*picture.Picture, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
-	p, err := picture.Decode(ctx, data, picture.DefaultLimits())
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", path, err)
-	}
-	return head.New(ctx, e.engine.Faces, p, seed)
+	return picture.Decode(ctx, data, picture.DefaultLimits())
 }
 
-// selfie returns the template of a customer's selfie.
-func (e *evaluation) selfie(ctx context.Context, c *head.Customer) (*face.Template, error) {
-	data, err := c.Selfie()
+// turnHeads measures a brisk turn that no frame catches halfway: three frames of a frontal photograph, and five of a turned one.
+func (e *evaluation) turnHeads(ctx context.Context, all []person) error {
+	people := e.choose(all, true)
+	series := []struct {
+		expression, side string
+		kind             challenge.Kind
+	}{{"neutral", "left", challenge.TurnRight}, {"neutral", "right", challenge.TurnLeft}, {"smiling", "left", challenge.TurnRight},
+		{"smiling", "right", challenge.TurnLeft}}
+	answers := make([]answer, len(people))
+	err := e.each(ctx, "turns", len(people)*len(series), func(ctx context.Context, i int) error {
+		p, s := people[i/len(series)], series[i%len(series)]
+		turned, err := filepath.Glob(filepath.Join(e.Data, turnedDir, s.expression+"_"+s.side+"_3quarter", p.number+"_*.jpg"))
+		if err != nil || len(turned) == 0 {
+			return err
+		}
+		frames, err := filmTurn(ctx, p.stem+"_"+s.expression+".jpg", turned[0])
+		if err != nil {
+			return err
+		}
+		a, err := e.answer(ctx, challenge.Movement(s.kind), frames)
+		if i%len(series) == 0 {
+			answers[i/len(series)] = a
+		}
+		return cmp.Or(err, e.count(p.number, a, fmt.Sprintf("all: %s, %s", s.expression, s.kind), "group: "+p.group))
+	})
 	if err != nil {
-		return nil, err
+		return err
 	}
-	p, err := picture.Decode(ctx, data, picture.DefaultLimits())
-	if err != nil {
-		return nil, err
+	const swapped = "judged as another person of the same group"
+	for i, a := range answers {
+		for j, other := range answers {
+			if a.person = other.person; i != j && a.HasFrontal && other.HasFrontal && people[i].group == people[j].group {
+				err = cmp.Or(err, e.count(people[i].number, a, swapped))
+			}
+		}
 	}
-	faces, err := e.engine.Faces.Detect(ctx, p)
-	if err != nil {
-		return nil, err
+	worst, smaller, accused := 0, 0, 0
+	rows := e.table("Real photographs of a brisk turn", "Groups are the data set's own labels. The goal is for the worst of the four series.")
+	for name, t := range rows {
+		if strings.HasPrefix(name, "all") {
+			worst, accused = max(worst, t.total()-t[""]), accused+t.accused()
+		} else if strings.HasPrefix(name, "group") && name != "group: white" {
+			smaller += t.total() - t[""]
+		}
 	}
-	if len(faces) == 0 {
-		return nil, fmt.Errorf("selfie: %w", face.ErrNoFace)
+	e.report.Measure("challenge_london_not_passed", float64(worst))
+	e.report.Measure("challenge_london_smaller_groups_not_passed", float64(smaller))
+	e.report.Measure("challenge_other_person_passed", rows[swapped].percent())
+	e.accused = accused
+	return err
+}
+
+func filmTurn(ctx context.Context, frontal, turned string) ([]challenge.Frame, error) {
+	var pictures []*picture.Picture
+	for i, path := range []string{frontal, turned} {
+		p, err := readPicture(ctx, path)
+		if err != nil {
+			return nil, err
+		}
+		side := float64(p.Height)
+		for range 3 + 2*i {
+			drift := 1.5 * float64(len(pictures)) // pixels; no camera repeats a picture
+			pictures = append(pictures, p.Extract(480, 640, picture.Crop(side/8+drift, 0, 0.75*side, side, 480, 640), picture.Replicate))
+		}
 	}
-	template, err := e.engine.Faces.Embed(ctx, p, &faces[0])
-	return &template, err
+	return film(pictures, 480*time.Millisecond)
 }

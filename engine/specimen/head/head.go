@@ -88,6 +88,17 @@ func (h *Head) Photograph(pose Pose, medium Medium) *Head {
 	return &Head{skin: sheet, mesh: m, room: h.room, pivot: vector{0, faceCentre, 0}, flat: true, glows: medium == Display}
 }
 
+// Bent returns a photograph whose sides are bent back: around an upright cylinder, and by an angle in degrees at a fold along the nose.
+func (h *Head) Bent(radius, fold float64) *Head {
+	bent, fold := *h, fold*math.Pi/180
+	reach := min(-h.skin.left, radius*(math.Pi/2-fold))
+	bent.mesh = newMesh(spaced(-reach, reach, reach/30), spaced(h.skin.top, -h.skin.top+2*faceCentre, 50), func(x, y float64) (vector, float64) {
+		end := fold + math.Abs(x)/radius
+		return vector{math.Copysign(radius*(math.Sin(end)-math.Sin(fold)), x), y, radius * (math.Cos(fold) - math.Cos(end))}, 1
+	})
+	return &bent
+}
+
 // vector is a point or a direction.
 type vector [3]float64
 
