@@ -171,6 +171,7 @@ generate:
 	go run $(ESBUILD) cmd/generate/manual/site/page.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=cmd/generate/manual/site/page.js
 	go run $(ESBUILD) ui/capture/script/main.ts --bundle --minify --format=esm --target=es2020 --log-level=warning --outfile=ui/capture/capture.js
 	go run $(ESBUILD) ui/capture/script/worker.ts --bundle --minify --format=iife --target=es2020 --log-level=warning --outfile=ui/capture/worker.js
+	go run $(ESBUILD) ui/capture/script/embed.ts --bundle --minify --format=iife --global-name=Gatehouse --target=es2020 --log-level=warning --outfile=ui/capture/embed.js
 	go run $(ESBUILD) ui/verifier/script/page.ts ui/verifier/script/worker.ts --bundle --format=iife --target=es2022 --log-level=warning --outdir=ui/verifier
 	go run $(ESBUILD) appliance/web/capture/journey/camera.ts --bundle --minify --format=iife --target=es2022 --log-level=warning --outfile=appliance/web/capture/journey/camera.js
 	go run ./cmd/generate/summaries
@@ -181,7 +182,7 @@ generate:
 references: assets
 	go run ./cmd/gatehouse/reference
 
-GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js
+GENERATED := store/command/command.pb.go appliance/api/api.gen.go appliance/base/access/routes.gen.go appliance/client/client.gen.go appliance/web/rest/server.gen.go appliance/api/api.html ui/console.js ui/capture/capture.js ui/capture/worker.js ui/capture/embed.js
 GENERATED += appliance/web/capture/journey/camera.js
 GENERATED += cmd/generate/manual/site/search.js cmd/generate/manual/site/page.js
 GENERATED += $(patsubst %,docs/reference/%.md,commands roles signals reason-codes settings metrics)
@@ -221,7 +222,7 @@ eval: gatehouse
 	go run ./cmd/eval decisions --seed 2000 --doc docs/reference/measurements.md $(EARLIER:%=--release %)
 	go run ./cmd/eval selfies --doc docs/reference/measurements.md
 	go run ./cmd/eval chips --doc docs/reference/measurements.md
-	go run ./cmd/eval challenge --seed 2 --doc docs/reference/measurements.md
+	go run ./cmd/eval challenge --seed 3 --doc docs/reference/measurements.md
 	go run ./cmd/eval accuracy --doc docs/reference/measurements.md
 	go run ./cmd/eval barcodes --doc docs/reference/measurements.md
 

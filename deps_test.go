@@ -25,7 +25,7 @@ var mayImport = map[string][]string{
 	"appliance/api":     {},
 	"appliance/client":  {"appliance/api", "engine/picture/format"},
 	"appliance/base":    {"engine/picture/format", "store"},
-	"appliance/kyc":     {"appliance/base", "cluster", "engine", "store"},
+	"appliance/kyc":     {"appliance/base", "cluster", "engine", "store", "ui/capture/language"},
 	"appliance/account": {"appliance/base", "cluster", "store"},
 	"appliance/ops": {"appliance/account", "appliance/kyc", "appliance/base", "appliance/api",
 		"cluster", "engine", "store", "ui/printable", "ui/document"},

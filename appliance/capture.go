@@ -95,16 +95,16 @@ func (n *Node) listenForCaptures() (err error) {
 	} else if front.base, err = capture.ParseBase(n.Capture.URL); err != nil {
 		return err
 	}
-	front.handler, err = capture.New(capture.Config{Base: front.base, Proxies: n.Capture.Proxies, Detector: n.browserDetector(),
-		ToProblem: rest.ToProblem, Fatal: n.fail, Metrics: n.metrics, Log: n.Log, Now: n.Now})
+	front.handler, err = capture.New(capture.Config{Base: front.base, Proxies: n.Capture.Proxies, Detector: n.browserModel(pack.FaceDetect),
+		Mesh: n.browserModel(pack.FaceMesh), ToProblem: rest.ToProblem, Fatal: n.fail, Metrics: n.metrics, Log: n.Log, Now: n.Now})
 	return err
 }
 
-// browserDetector returns the face detector that guides customers, or nil. It is a built-in one, because the page's
+// browserModel returns a model that guides customers, or nil. It is a built-in one, because the page's
 // script cannot run every model.
-func (n *Node) browserDetector() []byte {
+func (n *Node) browserModel(task pack.Task) []byte {
 	for _, p := range n.Builtin {
-		if m, err := p.FindOne(pack.FaceDetect); err == nil {
+		if m, err := p.FindOne(task); err == nil {
 			return p.Bytes(m)
 		}
 	}

@@ -1628,6 +1628,12 @@ type CaptureProgress struct {
 type CaptureRequest struct {
 	// ExpiresIn Seconds within which the customer must start; 900 by default
 	ExpiresIn *int `json:"expires_in,omitempty"`
+
+	// Language The page's language, such as `de`, unless the customer chooses another; by default the browser's
+	Language *string `json:"language,omitempty"`
+
+	// ReturnUrl Where the last page leads, at or below an address in the setting `capture.return_urls`. A new link without it and `language` keeps both
+	ReturnUrl *string `json:"return_url,omitempty"`
 }
 
 // CaptureStep `submit` includes the challenge. `staff` means that the customer has stopped and asks for staff. `done` means that the session has ended, in whatever state

@@ -6234,6 +6234,8 @@ components:
       additionalProperties: false
       properties:
         expires_in: {type: integer, minimum: 60, maximum: 86400, description: "Seconds within which the customer must start; 900 by default"}
+        return_url: {type: string, maxLength: 2048, description: "Where the last page leads, at or below an address in the setting `capture.return_urls`. A new link without it and `language` keeps both"}
+        language: {type: string, maxLength: 3, description: "The page's language, such as `de`, unless the customer chooses another; by default the browser's"}
     CaptureLink:
       type: object
       description: Whoever has the link can add the session's pictures, so give it only to the customer. It works in one browser

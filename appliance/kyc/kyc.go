@@ -94,7 +94,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 	galleries, reviews := faces.New(c.Store, c.Galleries, c.Models, pictures), review.New(c.Store, c.Screening, c.Policies, c.Galleries)
 	reviews.SameFace = galleries.SameFace
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
-		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics})
+		Galleries: c.Galleries, Screening: c.Screening, Jobs: c.Jobs, Pipeline: worker, Nodes: c.Nodes, Metrics: c.Metrics, Trust: anchors})
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),

@@ -9643,6 +9643,8 @@ type Ticket struct {
 	NoBack        bool                   `protobuf:"varint,7,opt,name=no_back,json=noBack,proto3" json:"no_back,omitempty"`                     // the customer says that the document has no back
 	StaffAskedNs  int64                  `protobuf:"varint,8,opt,name=staff_asked_ns,json=staffAskedNs,proto3" json:"staff_asked_ns,omitempty"` // 0: the customer does not wait for staff
 	Requests      uint32                 `protobuf:"varint,9,opt,name=requests,proto3" json:"requests,omitempty"`                               // the customer's moves and requests for staff since the bank's last link
+	Journey       []byte                 `protobuf:"bytes,10,opt,name=journey,proto3" json:"journey,omitempty"`                                 // the return address and the language that the bank has set, sealed
+	Follower      string                 `protobuf:"bytes,11,opt,name=follower,proto3" json:"follower,omitempty"`                               // serial of the link with which the customer began, once they have moved to another device
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9740,11 +9742,26 @@ func (x *Ticket) GetRequests() uint32 {
 	return 0
 }
 
+func (x *Ticket) GetJourney() []byte {
+	if x != nil {
+		return x.Journey
+	}
+	return nil
+}
+
+func (x *Ticket) GetFollower() string {
+	if x != nil {
+		return x.Follower
+	}
+	return ""
+}
+
 type IssueLink struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       string                 `protobuf:"bytes,1,opt,name=session,proto3" json:"session,omitempty"`
 	Link          string                 `protobuf:"bytes,2,opt,name=link,proto3" json:"link,omitempty"`
 	UntilNs       int64                  `protobuf:"varint,3,opt,name=until_ns,json=untilNs,proto3" json:"until_ns,omitempty"`
+	Journey       []byte                 `protobuf:"bytes,4,opt,name=journey,proto3" json:"journey,omitempty"` // replaces the ticket's, unless it is empty
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -9798,6 +9815,13 @@ func (x *IssueLink) GetUntilNs() int64 {
 		return x.UntilNs
 	}
 	return 0
+}
+
+func (x *IssueLink) GetJourney() []byte {
+	if x != nil {
+		return x.Journey
+	}
+	return nil
 }
 
 type RedeemLink struct {
@@ -10374,6 +10398,7 @@ type Evidence struct {
 	Request       []byte                 `protobuf:"bytes,10,opt,name=request,proto3" json:"request,omitempty"`                       // blind index of session, slot and picture: the same again is no new try, unless it was refused
 	OnArrival     bool                   `protobuf:"varint,11,opt,name=on_arrival,json=onArrival,proto3" json:"on_arrival,omitempty"` // refused when it arrived: the same again is no new try either
 	Specimen      string                 `protobuf:"bytes,12,opt,name=specimen,proto3" json:"specimen,omitempty"`                     // of a test tenant: the outcome that the picture names
+	OneSided      bool                   `protobuf:"varint,13,opt,name=one_sided,json=oneSided,proto3" json:"one_sided,omitempty"`    // a front whose document has no back that matters
 	Challenged    bool                   `protobuf:"varint,132,opt,name=challenged,proto3" json:"challenged,omitempty"`               // a frame that the server kept from a challenge; no upload can set or replace it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -10491,6 +10516,13 @@ func (x *Evidence) GetSpecimen() string {
 		return x.Specimen
 	}
 	return ""
+}
+
+func (x *Evidence) GetOneSided() bool {
+	if x != nil {
+		return x.OneSided
+	}
+	return false
 }
 
 func (x *Evidence) GetChallenged() bool {
@@ -18460,7 +18492,7 @@ const file_command_proto_rawDesc = "" +
 	"\aConsent\x12!\n" +
 	"\ftext_version\x18\x01 \x01(\tR\vtextVersion\x12\x1e\n" +
 	"\vgiven_at_ns\x18\x02 \x01(\x03R\tgivenAtNs\x12\x18\n" +
-	"\achannel\x18\x03 \x01(\tR\achannel\"\x92\x02\n" +
+	"\achannel\x18\x03 \x01(\tR\achannel\"\xc8\x02\n" +
 	"\x06Ticket\x12\x12\n" +
 	"\x04link\x18\x01 \x01(\tR\x04link\x12\"\n" +
 	"\rlink_until_ns\x18\x02 \x01(\x03R\vlinkUntilNs\x12\x16\n" +
@@ -18471,11 +18503,15 @@ const file_command_proto_rawDesc = "" +
 	"\x05claim\x18\x06 \x01(\fR\x05claim\x12\x17\n" +
 	"\ano_back\x18\a \x01(\bR\x06noBack\x12$\n" +
 	"\x0estaff_asked_ns\x18\b \x01(\x03R\fstaffAskedNs\x12\x1a\n" +
-	"\brequests\x18\t \x01(\rR\brequests\"T\n" +
+	"\brequests\x18\t \x01(\rR\brequests\x12\x18\n" +
+	"\ajourney\x18\n" +
+	" \x01(\fR\ajourney\x12\x1a\n" +
+	"\bfollower\x18\v \x01(\tR\bfollower\"n\n" +
 	"\tIssueLink\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04link\x18\x02 \x01(\tR\x04link\x12\x19\n" +
-	"\buntil_ns\x18\x03 \x01(\x03R\auntilNs\"P\n" +
+	"\buntil_ns\x18\x03 \x01(\x03R\auntilNs\x12\x18\n" +
+	"\ajourney\x18\x04 \x01(\fR\ajourney\"P\n" +
 	"\n" +
 	"RedeemLink\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
@@ -18540,7 +18576,7 @@ const file_command_proto_rawDesc = "" +
 	"\tchallenge\x18\x82\x01 \x01(\v2\x1c.gatehouse.command.ChallengeR\tchallenge\x12\x1b\n" +
 	"\battended\x18\x83\x01 \x01(\bR\battended\x12.\n" +
 	"\x13monitoring_ended_ns\x18< \x01(\x03R\x11monitoringEndedNs\x12'\n" +
-	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\"\xc5\x02\n" +
+	"\x0fclone_suspected\x18u \x01(\bR\x0ecloneSuspected\"\xe2\x02\n" +
 	"\bEvidence\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04slot\x18\x02 \x01(\tR\x04slot\x12\x14\n" +
@@ -18555,7 +18591,8 @@ const file_command_proto_rawDesc = "" +
 	" \x01(\fR\arequest\x12\x1d\n" +
 	"\n" +
 	"on_arrival\x18\v \x01(\bR\tonArrival\x12\x1a\n" +
-	"\bspecimen\x18\f \x01(\tR\bspecimen\x12\x1f\n" +
+	"\bspecimen\x18\f \x01(\tR\bspecimen\x12\x1b\n" +
+	"\tone_sided\x18\r \x01(\bR\boneSided\x12\x1f\n" +
 	"\n" +
 	"challenged\x18\x84\x01 \x01(\bR\n" +
 	"challenged\"j\n" +

@@ -182,6 +182,10 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Policy.second_for_exact_hits": 6,
 	"BeginImport.pack":             6,
 	"TenantImport.pack":            6,
+	"Ticket.journey":               6,
+	"Ticket.follower":              6,
+	"IssueLink.journey":            6,
+	"Evidence.one_sided":           6,
 })
 
 // addActionVersions adds the versions of the audit actions, which are declared in their own table.

@@ -43,7 +43,7 @@ func (a *applier) createSession(p *command.CreateSession) error {
 	}
 	if len(u.Reference) > 0 {
 		if known := a.get(references, key(a.Tenant, string(u.Reference))); known != nil {
-			if string(known) != u.Id && len(s.Metadata)+len(s.Expected) > 0 { // sealed under another subject's key
+			if string(known) != u.Id && len(s.Metadata)+len(s.Expected)+len(p.Session.GetTicket().GetJourney()) > 0 { // sealed under another subject's key
 				return refuse(SearchAgain)
 			}
 			u = &command.Subject{Id: string(known)}
@@ -78,6 +78,7 @@ func (a *applier) createSession(p *command.CreateSession) error {
 		if err := setLink(s, link.Link, link.LinkUntilNs); err != nil {
 			return err
 		}
+		s.Ticket.Journey = link.Journey
 	}
 	s.Attended = p.Session.GetAttended() && a.isVersionActive(sincePresence)
 	s.Subject, s.State = u.Id, Created

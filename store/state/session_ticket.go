@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -9,6 +10,9 @@ import (
 
 // sinceTickets is the version from which a session can have a capture link.
 const sinceTickets = 5
+
+// sinceJourneys is the version from which a ticket has a journey and a follower.
+const sinceJourneys = 6
 
 // ActorCustomer is the type of the actor who holds a ticket. Its ID is the serial of the link.
 const ActorCustomer = "customer"
@@ -33,6 +37,9 @@ func MayResume(t *command.Ticket) bool { return t.GetRequests() <= MaxTicketRequ
 
 // SupportsTickets reports whether every node knows capture links.
 func (v *View) SupportsTickets() bool { return v.Version() >= sinceTickets }
+
+// SupportsJourneys reports whether every node keeps a ticket's return address and language.
+func (v *View) SupportsJourneys() bool { return v.Version() >= sinceJourneys }
 
 // TenantOfSession returns the tenant that has a session, or "". A link names no tenant, so that it stays short.
 func (v *View) TenantOfSession(session string) (tenant string) {
@@ -113,7 +120,10 @@ func (a *applier) issueLink(p *command.IssueLink) error {
 	if t.Holder != "" {
 		revokeChallenge(s)
 	}
-	t.Holder, t.HolderUntilNs, t.Claim, t.StaffAskedNs, t.Requests = "", 0, nil, 0, 0
+	if len(p.Journey) > 0 {
+		t.Journey = p.Journey
+	}
+	t.Holder, t.Follower, t.HolderUntilNs, t.Claim, t.StaffAskedNs, t.Requests = "", "", 0, nil, 0, 0
 	return a.saveTicket(s, was)
 }
 
@@ -131,6 +141,8 @@ func (a *applier) redeemLink(p *command.RedeemLink) error {
 	}
 	if t.Holder == "" { // a move does not restart TicketLife
 		t.RedeemedNs = a.ProposedAtNs
+	} else if a.isVersionActive(sinceJourneys) {
+		t.Follower = cmp.Or(t.Follower, t.Holder)
 	}
 	t.Holder, t.Claim, t.StaffAskedNs = p.Link, p.Claim, 0
 	t.HolderUntilNs = min(a.ProposedAtNs+int64(TicketIdle), t.RedeemedNs+int64(TicketLife))

@@ -173,7 +173,9 @@ func (a *applier) eraseSession(u *command.Subject, id string) error {
 		return err
 	}
 	s.Metadata, s.Pairs, s.Expected, s.ChipNonce = nil, nil, nil, nil
-	s.Challenge = nil
+	if s.Challenge = nil; s.Ticket != nil {
+		s.Ticket.Journey = nil
+	}
 	a.answer.Sessions = append(a.answer.Sessions, s.Id)
 	s.State, s.Evidence, s.Attempt = Erased, nil, s.Attempt+1 // invalidates a running worker's result
 	if u.Outlived {

@@ -11,6 +11,7 @@ import (
 
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
+	"gatehouse/ui/capture/language"
 	"gatehouse/ui/chromium/tabtest"
 )
 
@@ -89,7 +90,7 @@ func TestEveryLanguageFitsANarrowScreen(t *testing.T) {
 	s := newSite(t)
 	b := s.open(t)
 	b.Resize(320, 568)
-	for _, code := range Languages()[1:] {
+	for _, code := range language.Codes()[1:] {
 		for _, state := range []State{Back, Challenge, Ready} {
 			v := fullView(state)
 			v.Language = code

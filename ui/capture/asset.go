@@ -32,6 +32,9 @@ func (p *Pages) Asset(name string) (Asset, bool) {
 	return brandSheet(name)
 }
 
+// EmbedScript returns the script with which a bank's page opens the capture page in a frame.
+func (p *Pages) EmbedScript() Asset { return p.assets[p.names["embed.js"]] }
+
 // Assets returns the embedded static files.
 func (p *Pages) Assets() []Asset { return slices.Collect(maps.Values(p.assets)) }
 

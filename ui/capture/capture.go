@@ -13,13 +13,13 @@ import (
 	"io"
 )
 
-//go:embed page/*.html language/*.json capture.css *.js
+//go:embed page/*.html capture.css *.js
 var files embed.FS
 
 // Pages renders the states and holds their static files. It is safe for concurrent use.
 type Pages struct {
 	templates *template.Template
-	texts     map[string]texts  // by language
+	texts     Texts
 	assets    map[string]Asset  // by the name that they are served under
 	names     map[string]string // from a file's name to that name
 }
@@ -42,9 +42,9 @@ func New() (*Pages, error) {
 
 // Render writes the page of a view. It writes nothing if the view is invalid.
 func (p *Pages) Render(w io.Writer, v *View) error {
-	d := &data{View: *v, names: p.names}
-	d.Language = Negotiate(v.Language, "")
-	d.texts = p.texts[d.Language]
+	d := &data{View: *v, names: p.names, Languages: v.Texts.offers(p.texts)}
+	d.Language = v.Texts.Negotiate(v.Language)
+	d.texts = v.Texts.over(p.texts, d.Language)
 	var content, page bytes.Buffer
 	if err := p.templates.ExecuteTemplate(&content, string(v.State), d); err != nil {
 		return fmt.Errorf("rendering the state %q: %w", v.State, err)

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"gatehouse/ui/capture/language"
 )
 
 func newPages(t testing.TB) *Pages {
@@ -62,8 +64,8 @@ func TestEveryLanguageHasEveryText(t *testing.T) {
 			}
 		}
 	}
-	if all, _ := fs.Glob(files, "language/*"); len(all) != len(Languages()) {
-		t.Errorf("the files %v are not those of %v", all, Languages())
+	if all, _ := fs.Glob(os.DirFS("."), "language/*.json"); len(all) != len(language.Codes()) {
+		t.Errorf("the files %v are not those of %v", all, language.Codes())
 	}
 }
 
@@ -104,7 +106,7 @@ func TestTheScriptHasItsTexts(t *testing.T) {
 func TestEveryStateRendersInEveryLanguage(t *testing.T) {
 	p := newPages(t)
 	forbidden := regexp.MustCompile(`\sstyle=|<style|\son[a-z]+=|<script[^>]*>[^<]|ZgotmplZ|\{\d\}`)
-	for _, code := range Languages() {
+	for _, code := range language.Codes() {
 		for _, s := range States() {
 			full, other := fullView(s), fullView(s)
 			other.HasDocument, other.HasChallenge, other.Taken, other.IsTest, other.Tries = false, false, true, true, 1
@@ -116,7 +118,7 @@ func TestEveryStateRendersInEveryLanguage(t *testing.T) {
 					strings.Contains(html, `dir="rtl"`) != (code == "ar") {
 					t.Errorf("%s in %s lacks its heading, language or direction", s, code)
 				}
-				if found := forbidden.FindString(html); found != "" {
+				if found := forbidden.FindString(strings.Replace(html, "status.count&#34;:&#34;"+p.texts[code]["status.count"], "", 1)); found != "" {
 					t.Errorf("%s in %s contains %q", s, code, found)
 				}
 				for _, m := range regexp.MustCompile(`href="#(i-\w+)"`).FindAllStringSubmatch(html, -1) {
@@ -267,7 +269,7 @@ func TestNegotiate(t *testing.T) {
 		{"", "", "en"}, {"fr", "de", "fr"}, {"xx", "de-CH,de;q=0.9,en;q=0.8", "de"}, {"", "it, en;q=0.5, AR-eg; q=0.7", "ar"},
 		{"", "es;q=0", "en"}, {"de", "es;q=9", "de"}, {"", "es;q=NaN,*,;;,fr;q=x", "en"},
 	} {
-		if got := Negotiate(c[0], c[1]); got != c[2] {
+		if got := (Texts{}).Negotiate(c[0] + "," + c[1]); got != c[2] {
 			t.Errorf("Negotiate(%q, %q) = %s, want %s", c[0], c[1], got, c[2])
 		}
 	}
@@ -276,7 +278,7 @@ func TestNegotiate(t *testing.T) {
 func FuzzNegotiate(f *testing.F) {
 	f.Add("de", "fr-CH, fr;q=0.9, *;q=0.5")
 	f.Fuzz(func(t *testing.T, chosen, header string) {
-		if got := Negotiate(chosen, header); !slices.Contains(Languages(), got) {
+		if got := (Texts{}).Negotiate(chosen + "," + header); !slices.Contains(language.Codes(), got) {
 			t.Errorf("%q is not a language", got)
 		}
 	})

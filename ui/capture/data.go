@@ -20,9 +20,10 @@ const maxLabel = 400
 // data is what the templates see: a view, and the methods that derive the rest from it.
 type data struct {
 	View
-	Content template.HTML // the state's markup, for the shell
-	texts   texts
-	names   map[string]string
+	Content   template.HTML // the state's markup, for the shell
+	Languages []offer
+	texts     map[string]string
+	names     map[string]string
 }
 
 // T returns a text, with the arguments in place of {1} and {2}.
@@ -56,14 +57,11 @@ func (d *data) BrandSheet() string { return d.Root + "assets/" + d.Brand.sheetNa
 
 // Direction returns the direction of the language's script.
 func (d *data) Direction() string {
-	if d.Language == "ar" {
+	if slices.Contains([]string{"ar", "ckb", "dv", "fa", "he", "ps", "sd", "ug", "ur", "yi"}, d.Language) {
 		return "rtl"
 	}
 	return "ltr"
 }
-
-// Languages returns the languages on offer.
-func (d *data) Languages() []language { return languages() }
 
 // IsStep reports whether the customer is in the middle of the flow, where help is on offer.
 func (d *data) IsStep() bool {

@@ -1,33 +1,34 @@
 package capture
 
 import (
-	"encoding/json"
-	"fmt"
+	"cmp"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
+
+	"gatehouse/ui/capture/language"
 )
 
-// language is a language's code and its name for itself.
-type language struct{ Code, Name string }
+// Texts holds texts by language and key.
+type Texts map[string]map[string]string
 
-func languages() []language {
-	return []language{{"en", "English"}, {"de", "Deutsch"}, {"fr", "Français"}, {"es", "Español"}, {"ar", "العربية"}}
-}
-
-// Languages returns the codes of the page's languages. The first is the default.
-func Languages() (codes []string) {
-	for _, l := range languages() {
-		codes = append(codes, l.Code)
+// Languages returns the codes of the built-in languages, and then those that a tenant's own texts add. The first is the default.
+func (own Texts) Languages() []string {
+	codes := language.Codes()
+	for _, code := range slices.Sorted(maps.Keys(own)) {
+		if !slices.Contains(codes, code) {
+			codes = append(codes, code)
+		}
 	}
 	return codes
 }
 
-// Negotiate returns the chosen language if the page has it, else the best one for an Accept-Language header.
-func Negotiate(chosen, acceptLanguage string) string {
-	codes := Languages()
+// Negotiate returns the best language for an Accept-Language header. Of equally good ones, it takes the first.
+func (own Texts) Negotiate(acceptLanguage string) string {
+	codes := own.Languages()
 	best, bestWeight := codes[0], 0.0
-	for item := range strings.SplitSeq(chosen+","+acceptLanguage, ",") {
+	for item := range strings.SplitSeq(acceptLanguage, ",") {
 		tag, q, hasWeight := strings.Cut(item, ";")
 		code, _, _ := strings.Cut(strings.ToLower(strings.TrimSpace(tag)), "-")
 		weight := 1.0
@@ -41,21 +42,34 @@ func Negotiate(chosen, acceptLanguage string) string {
 	return best
 }
 
-// texts holds the texts of one language by key.
-type texts map[string]string
+// over returns the texts of one language: the tenant's own, else the built-in ones, else those in English.
+func (own Texts) over(builtIn Texts, code string) map[string]string {
+	if len(own) == 0 {
+		return builtIn[code]
+	}
+	all := maps.Clone(builtIn["en"])
+	for _, layer := range []map[string]string{own["en"], builtIn[code], own[code]} {
+		maps.Copy(all, layer)
+	}
+	return all
+}
 
-func loadTexts() (map[string]texts, error) {
-	all := map[string]texts{}
-	for _, code := range Languages() {
-		b, err := files.ReadFile("language/" + code + ".json")
-		if err != nil {
+// offer is a language's code and its name for itself.
+type offer struct{ Code, Name string }
+
+func (own Texts) offers(builtIn Texts) (all []offer) {
+	for _, code := range own.Languages() {
+		all = append(all, offer{code, cmp.Or(own[code][language.NameKey], builtIn[code][language.NameKey])})
+	}
+	return all
+}
+
+func loadTexts() (all Texts, err error) {
+	all = Texts{}
+	for _, code := range language.Codes() {
+		if all[code], err = language.Read(code); err != nil {
 			return nil, err
 		}
-		var t texts
-		if err := json.Unmarshal(b, &t); err != nil {
-			return nil, fmt.Errorf("language/%s.json: %w", code, err)
-		}
-		all[code] = t
 	}
 	return all, nil
 }

@@ -58,8 +58,10 @@ const (
 // View is the data of one page. Only State and Root are always needed.
 type View struct {
 	State    State
-	Root     string // the URL of /capture/, with its final slash; assets lie below it
-	Language string // one of Languages; anything else is English
+	Root     string   // the URL of /capture/, with its final slash; assets lie below it
+	Language string   // one of Texts.Languages; anything else is English
+	Texts    Texts    // the tenant's own
+	Origins  []string // of the sites that may embed the page, and are told its progress
 	Brand    Brand
 	Links    Links
 
@@ -68,6 +70,11 @@ type View struct {
 
 	// The pictures that cannot be replaced any more.
 	IsDocumentFinal, IsSelfieFinal bool
+
+	// NeedsCamera removes the upload of a file.
+	NeedsCamera bool
+	// Follows is the state of the device to which the customer has moved from this one.
+	Follows State
 
 	IsTest  bool // the tenant accepts only specimens
 	Terms   Terms
@@ -115,5 +122,7 @@ type Links struct {
 
 	// Only the script uses these.
 	Challenge string // starts an attempt
+	Preview   string // answers a picture with the document in it
 	Model     string // the face detector's weights
+	Mesh      string // those of the face mesh
 }

@@ -11,18 +11,24 @@ import (
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/ruleset"
 	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/store/state"
 )
 
-// Branding is what a tenant's pages show, in one language. Whatever the tenant has not set is empty, except the consent.
+// Branding is what a tenant's pages show, in one language. Whatever the tenant has not set is empty, except the name and the consent.
 type Branding struct {
-	Language  string // en, de, fr, es or ar
+	Language  string // en, de, fr, es, ar, or one that Texts adds
 	Name      string
 	Colour    string // #rrggbb, on which white text is readable
 	Logo      []byte // PNG
 	Help      string // how to reach staff; one line of plain text
 	ReturnURL string
 	Consent   Consent
-	texts     customer.Language
+	// Texts replaces and adds texts of the page, by language and key.
+	Texts                           map[string]map[string]string
+	EmbedOrigins                    []string
+	RequireCamera, RequireChallenge bool
+
+	texts customer.Language
 }
 
 // Consent is the text that the customer is asked to agree to.
@@ -40,10 +46,17 @@ func (c Consent) hash() string {
 // Branding returns a tenant's branding in the language that fits a tag or an Accept-Language header. Without a tenant,
 // it returns the defaults.
 func (s *Service) Branding(tenant, language string) (*Branding, error) {
-	settings := &policy.Settings{}
+	settings, organisation := &policy.Settings{}, ""
 	if tenant != "" {
-		var err error
-		if settings, err = s.policies.Settings(tenant); err != nil {
+		err := s.store.State.View(func(v *state.View) error {
+			t, err := v.Tenant(tenant)
+			organisation = t.GetName()
+			return err
+		})
+		if err == nil {
+			settings, err = s.policies.Settings(tenant)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -56,16 +69,30 @@ func (s *Service) Branding(tenant, language string) (*Branding, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the tenant's logo: %w", err)
 	}
-	return &Branding{Language: in.Tag, Name: settings.Branding.Name, Colour: settings.Branding.Colour, Logo: logo, Help: page.Help,
-		ReturnURL: page.ReturnURL, Consent: consentIn(page.Consent, in.Tag), texts: in.WithOverrides(settings.Branding.Texts[in.Tag])}, nil
+	if page.Texts[language] == nil {
+		language = in.Tag
+	}
+	return &Branding{Language: language, Name: cmp.Or(settings.Branding.Name, organisation), Colour: settings.Branding.Colour, Logo: logo,
+		Help: page.Help, ReturnURL: page.ReturnURL, Consent: consentIn(page.Consent, language), Texts: page.Texts, EmbedOrigins: page.EmbedOrigins,
+		RequireCamera: page.RequireCamera, RequireChallenge: page.RequireChallenge, texts: in.WithOverrides(settings.Branding.Texts[in.Tag])}, nil
 }
 
-// retakeText returns the advice for a retake. The code stays hidden, because it may name a check.
-func (b *Branding) retakeText(code string) string { return b.texts.Text(code, string(ruleset.Retake)) }
+// retakeText returns the advice for a retake. The code stays hidden, because it may name a check. An added language prefers its
+// general advice to a precise one in English.
+func (b *Branding) retakeText(code string) string {
+	own, general := b.Texts[b.Language], ""
+	if b.Language != b.texts.Tag {
+		general = own[policy.ReasonPrefix+string(ruleset.Retake)]
+	}
+	return cmp.Or(own[policy.ReasonPrefix+code], general, b.texts.Text(code, string(ruleset.Retake)))
+}
 
 // consentIn selects a consent text. A tenant that has its own never gets the built-in one, whose terms it has not chosen.
 func consentIn(own map[string]policy.ConsentText, language string) Consent {
 	if len(own) == 0 {
+		if builtInConsent(language) == builtInConsent("en") {
+			language = "en"
+		}
 		return Consent{language, builtInVersion, builtInConsent(language)}
 	}
 	if _, ok := own[language]; !ok {

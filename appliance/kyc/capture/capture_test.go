@@ -20,10 +20,12 @@ import (
 	"gatehouse/appliance/kyc/jobs"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/modelset"
 	"gatehouse/appliance/kyc/pipeline"
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -34,6 +36,9 @@ type otherNode struct{}
 
 func (otherNode) Assign() string                   { return "nod_b" }
 func (otherNode) PictureLimits() ([]string, int64) { return []string{"image/png"}, 1 << 20 }
+
+// Current has no models, so that pictures are not checked on arrival.
+func (otherNode) Current() (*modelset.Set, error) { return nil, modelset.ErrNotLoaded }
 
 type bank struct {
 	*kyctest.Cluster
@@ -49,8 +54,8 @@ func newBank(t *testing.T, version uint32) *bank {
 	must(t, err)
 	policies, err := policy.New(policy.Config{Proposer: c.Store.Proposer, Cluster: c, State: c.Store.State, Keys: c.Store.Keys})
 	must(t, err)
-	sessions := session.New(session.Config{Store: c.Store, Policies: policies, Jobs: pool, Nodes: otherNode{},
-		Pipeline: pipeline.New(pipeline.Config{Store: c.Store})})
+	sessions := session.New(session.Config{Store: c.Store, Policies: policies, Jobs: pool, Nodes: otherNode{}, Engine: enginetest.Cached(t),
+		Models: otherNode{}, Pipeline: pipeline.New(pipeline.Config{Store: c.Store})})
 	return &bank{c, capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: policies}), t, sessions,
 		kyctest.Caller(kyctest.Bank, "branch", access.Operator)}
 }
@@ -250,7 +255,7 @@ func TestForeignSecrets(t *testing.T) {
 	}
 	_, err := b.Authenticate(ctx, ticket)
 	wantDenial(t, err, capture.Unknown)
-	_, err = b.Issue(ctx, kyctest.Caller(kyctest.OtherBank, "other", access.Operator), id, 0, nil)
+	_, err = b.Issue(ctx, kyctest.Caller(kyctest.OtherBank, "other", access.Operator), id, 0, session.Journey{}, nil)
 	kyctest.WantProblem(t, err, problem.NotFound)
 	b.open(ticket)
 }
@@ -261,10 +266,10 @@ func TestTimeLimits(t *testing.T) {
 	b.Advance(capture.DefaultLife)
 	_, err := b.Redeem(ctx, capture.Visit{Ticket: ticket})
 	wantDenial(t, err, capture.Expired)
-	_, err = b.Issue(ctx, b.branch, id, capture.MaxLife+time.Second, nil)
+	_, err = b.Issue(ctx, b.branch, id, capture.MaxLife+time.Second, session.Journey{}, nil)
 	kyctest.WantProblem(t, err, problem.BadValue)
 
-	link, err := b.Issue(ctx, b.branch, id, capture.MaxLife, nil)
+	link, err := b.Issue(ctx, b.branch, id, capture.MaxLife, session.Journey{}, nil)
 	must(t, err)
 	b.Advance(capture.MaxLife - time.Second)
 	_, token := b.open(link.Ticket)
@@ -304,7 +309,7 @@ func TestAnotherDevice(t *testing.T) {
 	wantDenial(t, b.Put(ctx, laptop, picture(state.SlotBack, 1)), capture.Moved) // it had begun before
 	wantDenial(t, b.Service.Submit(ctx, laptop), capture.Moved)
 
-	_, err = b.Issue(ctx, b.branch, phone.Session, 0, nil)
+	_, err = b.Issue(ctx, b.branch, phone.Session, 0, session.Journey{}, nil)
 	must(t, err)
 	wantDenial(t, b.SkipBack(ctx, phone), capture.Replaced)
 	_, err = b.Peek(ctx, capture.Visit{Ticket: link.Ticket})
@@ -326,7 +331,7 @@ func TestMovesAndRequestsForStaffAreLimited(t *testing.T) {
 	must(t, b.AskStaff(ctx, c))
 	kyctest.WantProblem(t, b.Resume(ctx, c), problem.TriesUsedUp)
 
-	link, err := b.Issue(ctx, b.branch, c.Session, 0, nil)
+	link, err := b.Issue(ctx, b.branch, c.Session, 0, session.Journey{}, nil)
 	must(t, err)
 	c, _ = b.open(link.Ticket)
 	_, err = b.Move(ctx, c)
@@ -364,7 +369,7 @@ func TestNewLinkRevokesAPassedChallenge(t *testing.T) {
 	if !b.Session(id).Challenge.Passed {
 		t.Error("the customer's own move has revoked the challenge")
 	}
-	_, err = b.Issue(ctx, b.branch, id, 0, nil)
+	_, err = b.Issue(ctx, b.branch, id, 0, session.Journey{}, nil)
 	must(t, err)
 	row := b.Session(id)
 	tries, err := b.Store.ChallengeTries(row)
@@ -415,7 +420,7 @@ func TestErasureEndsTheTicket(t *testing.T) {
 	wantDenial(t, err, capture.Unknown)
 	_, err = b.UploadSecret(c)
 	kyctest.WantProblem(t, err, problem.SubjectErased)
-	_, err = b.Issue(t.Context(), b.branch, c.Session, 0, nil)
+	_, err = b.Issue(t.Context(), b.branch, c.Session, 0, session.Journey{}, nil)
 	kyctest.WantProblem(t, err, problem.SubjectErased)
 }
 
@@ -427,7 +432,7 @@ func TestBeforeTheUpgrade(t *testing.T) {
 	ctx, id := t.Context(), b.Store.NewID(id.Session)
 	b.CreateSession("sub_1", id)
 	before := b.Session(id)
-	_, err = b.Issue(ctx, b.branch, id, 0, nil)
+	_, err = b.Issue(ctx, b.branch, id, 0, session.Journey{}, nil)
 	kyctest.WantProblem(t, err, problem.ClusterState)
 	_, err = b.sessions.Cancel(ctx, b.branch, id)
 	kyctest.WantProblem(t, err, problem.ClusterState)

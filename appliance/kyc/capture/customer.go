@@ -6,6 +6,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/session"
+	"gatehouse/engine/picture"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -100,10 +101,13 @@ func (s *Service) Submit(ctx context.Context, c Caller) error {
 	case state.AwaitsStaff(row):
 		return stoppedError()
 	case isOpen(row):
+		if err := s.checkChallenge(row); err != nil {
+			return err
+		}
 		// The customer has done all the work, and would not understand being turned away because the queue is slow.
 		err = s.sessions.SubmitAdmitted(ctx, c.Caller, c.Session)
 	case s.hasEnded(row):
-		return &Denial{Ended, c.Tenant}
+		return &Denial{Ended, c.Visitor}
 	}
 	if isKind(err, problem.TooManyAttempts) || isKind(err, problem.NoFaceOnFile) {
 		return s.AskStaff(ctx, c)
@@ -112,4 +116,27 @@ func (s *Service) Submit(ctx context.Context, c Caller) error {
 		return nil
 	}
 	return s.explain(c, err)
+}
+
+// checkChallenge refuses a session that skips a challenge which its tenant requires.
+func (s *Service) checkChallenge(row *command.Session) error {
+	settings, err := s.policies.Settings(row.Tenant)
+	if err != nil || !settings.Capture.RequireChallenge || !state.NeedsSelfie(row.Kind) || state.IsChallengeOver(row) {
+		return err
+	}
+	return problem.New(problem.EvidenceMissing, "the challenge is required").WithAdvice("take it, or ask for staff")
+}
+
+// Preview returns the document in a picture as if it had been scanned, or nil if that cannot be done now. It stores nothing.
+func (s *Service) Preview(ctx context.Context, c Caller, data []byte) (*picture.Picture, error) {
+	row, err := s.store.Session(c.Tenant, c.Session)
+	switch {
+	case err != nil:
+		return nil, err
+	case !isOpen(row) || state.AwaitsConsent(row) || !state.NeedsDocument(row.Kind):
+		return nil, problem.New(problem.SessionClosed, "the verification takes no document now")
+	case c.Test == state.SpecimenTenant: // it must never process a real document
+		return nil, nil
+	}
+	return s.sessions.Preview(ctx, row, data), nil
 }

@@ -9,6 +9,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -70,6 +71,9 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r session.Request
 	if r.Ticket, err = s.newLink(life); err != nil {
 		return nil, nil, err
 	}
+	if err := s.checkJourney(c.Tenant, r.Journey); err != nil {
+		return nil, nil, err
+	}
 	if made, err = s.sessions.Create(ctx, c, r, idem); err != nil {
 		return nil, nil, err
 	}
@@ -82,16 +86,28 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r session.Request
 	return made, l, err
 }
 
-// Issue returns a new link for an open session, and revokes the link and the token before it. A repeated request returns
-// the session's newest link.
-func (s *Service) Issue(ctx context.Context, c access.Caller, id string, life time.Duration, idem *proposal.Idempotency) (*Link, error) {
-	if _, err := s.sessions.Get(ctx, c, id); err != nil {
+// Issue returns a new link for an open session, and revokes the link and the token before it. The session keeps its journey if j is
+// empty. A repeated request returns the session's newest link.
+func (s *Service) Issue(ctx context.Context, c access.Caller, id string, life time.Duration, j session.Journey, idem *proposal.Idempotency) (*Link, error) {
+	found, err := s.sessions.Get(ctx, c, id)
+	if err != nil {
 		return nil, err
 	}
-	return s.issue(ctx, c, id, life, idem)
+	if j == (session.Journey{}) {
+		return s.issue(ctx, c, id, life, nil, idem)
+	}
+	key, _, err := s.store.Subject(c.Tenant, found.Subject)
+	if err := cmp.Or(err, s.checkJourney(c.Tenant, j)); err != nil {
+		return nil, err
+	}
+	journey, err := records.SealJSON(key, session.JourneyPlace(id), j)
+	if err != nil {
+		return nil, err
+	}
+	return s.issue(ctx, c, id, life, journey, idem)
 }
 
-func (s *Service) issue(ctx context.Context, c access.Caller, id string, life time.Duration, idem *proposal.Idempotency) (*Link, error) {
+func (s *Service) issue(ctx context.Context, c access.Caller, id string, life time.Duration, journey []byte, idem *proposal.Idempotency) (*Link, error) {
 	t, err := s.newLink(life)
 	if err != nil {
 		return nil, err
@@ -106,7 +122,7 @@ func (s *Service) issue(ctx context.Context, c access.Caller, id string, life ti
 		}
 		t.LinkUntilNs = min(t.LinkUntilNs, row.Ticket.GetRedeemedNs()+int64(state.TicketLife))
 	}
-	_, err = s.store.Propose(ctx, c, command.Type_ISSUE_LINK, &command.IssueLink{Session: id, Link: t.Link, UntilNs: t.LinkUntilNs}, idem,
+	_, err = s.store.Propose(ctx, c, command.Type_ISSUE_LINK, &command.IssueLink{Session: id, Link: t.Link, UntilNs: t.LinkUntilNs, Journey: journey}, idem,
 		session.LinkEvent(c, id, t.Link, t.LinkUntilNs))
 	if isKind(err, problem.SessionClosed) {
 		return nil, problem.New(problem.SessionClosed, "the session waits for no pictures, so it gets no link").WithAdvice("begin a new session")
@@ -136,7 +152,7 @@ func (s *Service) Move(ctx context.Context, c Caller) (*Link, error) {
 	if l, err := s.Pending(c.Caller, c.Session); err != nil || l != nil && l.Expires.Sub(s.store.Now()) > DefaultLife/3 {
 		return l, err
 	}
-	l, err := s.issue(ctx, c.Caller, c.Session, DefaultLife, nil)
+	l, err := s.issue(ctx, c.Caller, c.Session, DefaultLife, nil, nil)
 	return l, s.explain(c, err)
 }
 

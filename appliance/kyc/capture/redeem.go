@@ -44,18 +44,19 @@ func (v Visit) claimHash() []byte {
 
 // Invitation describes a link that the visitor can use.
 type Invitation struct {
-	Tenant, Session, Kind string
+	Visitor
+	Session, Kind string
 	// Held means that this browser has redeemed the link already, and can go on.
 	Held bool
 }
 
 // Peek checks a link without using it up. Errors: *Denial.
 func (s *Service) Peek(ctx context.Context, v Visit) (*Invitation, error) {
-	row, _, held, err := s.admit(ctx, v)
+	row, serial, held, err := s.admit(ctx, v)
 	if err != nil {
 		return nil, err
 	}
-	return &Invitation{Tenant: row.Tenant, Session: row.Id, Kind: row.Kind, Held: held}, nil
+	return &Invitation{Visitor: s.visitorOf(row, serial), Session: row.Id, Kind: row.Kind, Held: held}, nil
 }
 
 // Redeem exchanges a link for a token, which replaces the session's earlier token. Errors: *Denial.
@@ -100,7 +101,7 @@ func (s *Service) admit(ctx context.Context, v Visit) (row *command.Session, ser
 		why = s.refuseToken(row, serial)
 	}
 	if why != "" {
-		return nil, "", false, &Denial{why, row.Tenant}
+		return nil, "", false, &Denial{why, s.visitorOf(row, serial)}
 	}
 	return row, serial, held, nil
 }
@@ -159,9 +160,9 @@ func (s *Service) Authenticate(ctx context.Context, token string) (Caller, error
 		return Caller{}, err
 	}
 	if why := s.refuseToken(row, serial); why != "" {
-		return Caller{}, &Denial{why, row.Tenant}
+		return Caller{}, &Denial{why, s.visitorOf(row, serial)}
 	}
-	c := Caller{access.Caller{Client: serial, Tenant: row.Tenant, Authn: access.ByTicket}, row.Id}
+	c := Caller{access.Caller{Client: serial, Tenant: row.Tenant, Authn: access.ByTicket}, row.Id, s.visitorOf(row, serial)}
 	if c.Test, err = s.store.TestKind(row.Tenant); err != nil {
 		return Caller{}, err
 	}
@@ -188,10 +189,10 @@ func (s *Service) explain(c Caller, err error) error {
 		return err
 	}
 	if why := s.refuseToken(row, c.Client); why != "" {
-		return &Denial{why, c.Tenant}
+		return &Denial{why, c.Visitor}
 	}
 	if isKind(err, problem.SessionClosed) && !isOpen(row) { // the usual message names the session's state
-		return &Denial{Finished, c.Tenant}
+		return &Denial{Finished, c.Visitor}
 	}
 	return err
 }

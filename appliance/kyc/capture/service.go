@@ -44,6 +44,7 @@ func New(c Config) *Service {
 type Caller struct {
 	access.Caller
 	Session string
+	Visitor Visitor
 }
 
 // Reason says why a link or a token does not work.
@@ -63,8 +64,8 @@ const (
 // Denial is the error for a link or a token that does not work. It wraps a problem of the kind TicketInvalid.
 type Denial struct {
 	Reason Reason
-	// Tenant selects the branding of the page that says so. It is empty if the reason is Unknown.
-	Tenant string
+	// Visitor selects the branding of the page that says so. It is empty if the reason is Unknown.
+	Visitor
 }
 
 func (d *Denial) Error() string { return d.Unwrap().Error() }

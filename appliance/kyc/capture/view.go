@@ -67,7 +67,7 @@ func (s *Service) View(ctx context.Context, c Caller, language string) (*View, e
 		return nil, &Denial{Reason: Unknown}
 	}
 	if why := s.refuseToken(row, c.Client); why != "" {
-		return nil, &Denial{why, c.Tenant}
+		return nil, &Denial{why, c.Visitor}
 	}
 	v := &View{Session: row.Id, Kind: row.Kind, Step: StepOf(row), Pictures: Pictures(row), Test: c.Test == state.SpecimenTenant,
 		Challenge: state.NeedsSelfie(row.Kind), Expires: time.Unix(0, row.Ticket.HolderUntilNs).UTC()}
@@ -113,7 +113,7 @@ func Pictures(row *command.Session) (all []Picture) {
 		e := state.EvidenceIn(row, slot)
 		done := e != nil && e.Refused == ""
 		if slot == state.SlotBack && e == nil {
-			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0)
+			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0 || state.EvidenceIn(row, state.SlotFront).GetOneSided())
 		}
 		left := max(0, int(state.MaxTries(slot))-int(e.GetTries()))
 		if state.IsKeptForReviewer(row, slot) {

@@ -30,8 +30,18 @@ type Repetition struct {
 
 // Repetition returns what is needed to repeat the measurements with another pack.
 func (m *Measurements) Repetition() Repetition {
-	return Repetition{readers: m.work.v.engine.Documents.Networks(), reading: m.work.reading, screened: m.work.screened, trust: m.work.v.trust,
-		layouts: m.work.v.layouts}
+	r := m.work.v.repetition(m.work.reading)
+	r.screened = m.work.screened
+	return r
+}
+
+func (v *Verifier) repetition(r *reading) Repetition {
+	return Repetition{readers: v.engine.Documents.Networks(), reading: r, trust: v.trust, layouts: v.layouts}
+}
+
+// readsAs reports whether v reads documents with the same models as an earlier verification.
+func (v *Verifier) readsAs(of Repetition) bool {
+	return slices.EqualFunc(of.readers, v.engine.Documents.Networks(), func(a, b *onnx.Network) bool { return a.Model.SHA256 == b.Model.SHA256 })
 }
 
 // Repeat measures the same evidence with v's pack. It keeps the screening result, and does not read the document
@@ -44,7 +54,7 @@ func (v *Verifier) Repeat(ctx context.Context, in Evidence, of Repetition) (_ *M
 		}
 	}()
 	w := &verification{v: v.WithTrust(of.trust).WithLayouts(of.layouts), clock: newStopwatch(), expected: in.Expected, screened: of.screened}
-	if slices.EqualFunc(of.readers, v.engine.Documents.Networks(), func(a, b *onnx.Network) bool { return a.Model.SHA256 == b.Model.SHA256 }) {
+	if v.readsAs(of) {
 		w.reading = of.reading
 	}
 	newRun(w, nil, nil) // creates w's channels

@@ -51,6 +51,7 @@ func (e *InputError) Unwrap() error { return e.Err }
 // Evidence is the input of a verification. DocumentBack and Frames are optional.
 type Evidence struct {
 	Document, DocumentBack, Selfie []byte
+	DocumentID                     string // names the document's pictures, if CheckDocument may have read them
 	Frames                         [][]byte
 	Expected                       ExpectedIdentity
 	Chip                           *chip.Files // nil if no chip data was sent
@@ -166,7 +167,8 @@ type Verifier struct {
 	// slots limits concurrent verifications to the engine's workers plus two. One extra keeps the cores busy
 	// between verifications, and one is for a tenant with none running (package jobs); more would only hold
 	// pictures in memory. While a GPU is out of service, each verification takes several slots.
-	slots *slots
+	slots    *slots
+	readings *readings
 
 	acceptSpecimens bool
 	testIssuer      func() (*testissuer.Issuer, error) // derives the test CSCA once, at the first chip
@@ -176,6 +178,7 @@ type Verifier struct {
 // New returns a verifier that decides by rules. now supplies the date for document checks.
 func New(e *engine.Engine, rules *ruleset.Rules, now func() time.Time) *Verifier {
 	return &Verifier{engine: e, policy: &ruleset.Policy{Rules: rules}, now: now, slots: newSlots(func() int64 { return int64(e.Workers() + 2) }),
+		readings:   &readings{byID: map[string]keptReading{}},
 		testIssuer: sync.OnceValues(func() (*testissuer.Issuer, error) { return testissuer.New(testissuer.Options{}) })}
 }
 

@@ -62,9 +62,9 @@ func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*mea
 		}
 		switch e.Slot {
 		case state.SlotFront:
-			in.Document = b
+			in.Document, in.DocumentID = b, e.Id+in.DocumentID
 		case state.SlotBack:
-			in.DocumentBack = b
+			in.DocumentBack, in.DocumentID = b, in.DocumentID+e.Id
 		case state.SlotSelfie:
 			in.Selfie = b
 		case state.SlotChip:

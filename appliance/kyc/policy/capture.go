@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"image/png"
 	"maps"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,7 +14,6 @@ import (
 	"unicode/utf8"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/ruleset/customer"
 )
 
 const (
@@ -34,6 +32,14 @@ type Capture struct {
 	Logo      string `json:"logo"`       // a PNG file, in base64
 	Help      string `json:"help"`       // how a customer reaches staff
 	ReturnURL string `json:"return_url"` // where the last page leads
+	// ReturnURLs holds the addresses at or below which a session may name its own.
+	ReturnURLs []string `json:"return_urls"`
+	// EmbedOrigins holds the sites that may show the page in a frame.
+	EmbedOrigins     []string `json:"embed_origins"`
+	RequireCamera    bool     `json:"require_camera"`    // the page offers no upload of a file
+	RequireChallenge bool     `json:"require_challenge"` // the customer cannot submit without it
+	// Texts replaces texts of the page and adds languages, by language and key.
+	Texts map[string]map[string]string `json:"texts"`
 	// Consent replaces the built-in consent text, by language.
 	Consent map[string]ConsentText `json:"consent"`
 }
@@ -70,25 +76,13 @@ func (c *Capture) check(d *strictyaml.Document) {
 	if wrong := checkPlainText(c.Help, maxText); wrong != "" && c.Help != "" {
 		d.AddMistake("capture/help", "help %s", wrong)
 	}
-	if u, err := url.Parse(c.ReturnURL); err == nil && u.Scheme == "http" {
-		d.AddMistake("capture/return_url", "return_url must start with https://, because http:// is not encrypted")
-	} else if c.ReturnURL != "" &&
-		(err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || len(c.ReturnURL) > maxReturnURL) {
-		d.AddMistake("capture/return_url", "return_url must be an address such as https://bank.example/welcome, without a password")
-	}
-	if len(c.Consent) == 0 {
-		return
-	}
-	known, err := customer.Read()
-	if err != nil {
-		d.AddMistake("capture/consent", "%v", err)
-		return
-	}
+	c.checkSites(d)
+	c.checkTexts(d)
 	for _, language := range slices.Sorted(maps.Keys(c.Consent)) {
 		at, one := "capture/consent/"+language, c.Consent[language]
 		switch {
-		case known.Lookup(language) == nil:
-			d.AddMistake(at, "language %.20q must be one of %s", language, strings.Join(known.Tags(), ", "))
+		case !c.HasLanguage(language):
+			d.AddMistake(at, "language %.20q must be one of en, de, fr, es, ar, or be added under capture.texts", language)
 		case !IsConsentVersion(one.Version):
 			d.AddMistake(at+"/version", "version must have 1 to 64 letters, digits, dots, hyphens or underscores, such as 2026-03")
 		case strings.TrimSpace(one.Text) == "" || utf8.RuneCountInString(one.Text) > maxConsent:

@@ -169,6 +169,8 @@ func (k *Manager) checkVersion(document []byte, s *Settings, recent ruleset.Feat
 			{"the event " + state.EventStaffAsked, 5, s.subscribesTo(state.EventStaffAsked)},
 			{"api", 6, false}, {"returning_customers", 6, false}, {"screening.second_person_for_exact_hits", 6, false},
 			{"screening.closed_to_operators", 6, false}, {"the kinds of a webhook", 6, bytes.Contains(members["webhooks"], []byte(`"kinds":`))},
+			{"capture.return_urls", 6, false}, {"capture.embed_origins", 6, false}, {"capture.texts", 6, false},
+			{"capture.require_camera", 6, false}, {"capture.require_challenge", 6, false},
 			{"the pictures of a connector", 6, s != nil && slices.ContainsFunc(s.Connectors, connector.Definition.ReceivesPictures)},
 		} {
 			if n.since > v.Version() && (n.used || has(n.name)) {

@@ -48,7 +48,7 @@ func (f *Field) documentType() string {
 	switch kind := f.Inputs[0].Kind; {
 	case f.Layout == Keyed:
 		return "map"
-	case f.Layout != Single, kind == Several:
+	case f.Layout != Single, kind == Several, kind == Addresses:
 		return "list"
 	case kind == Switch:
 		return "boolean"
@@ -96,10 +96,13 @@ func allowedValues(models *pack.Calibration) map[string]string {
 		"branding/colour": fmt.Sprintf("`#rrggbb`, with a contrast to white of at least %g", minContrast),
 		"branding/texts":  "by language, then by reason: " + line,
 
-		"capture/logo":       fmt.Sprintf("base64; at most %d pixels a side", maxLogoSide),
-		"capture/help":       line,
-		"capture/return_url": fmt.Sprintf("at most %d bytes", maxReturnURL),
-		"capture/consent":    fmt.Sprintf("by language: `version`, and `text` of at most %d characters", maxConsent),
+		"capture/logo":          fmt.Sprintf("base64; at most %d pixels a side", maxLogoSide),
+		"capture/help":          line,
+		"capture/return_url":    fmt.Sprintf("at most %d bytes", maxReturnURL),
+		"capture/return_urls":   "https addresses",
+		"capture/embed_origins": "https origins, or `http://localhost:PORT`",
+		"capture/texts":         fmt.Sprintf("by language and [key](../integrate/examples/capture-texts.json.txt): at most %d characters", maxPageText),
+		"capture/consent":       fmt.Sprintf("by language: `version`, and `text` of at most %d characters", maxConsent),
 
 		"webhooks": fmt.Sprintf("at most %d, each with `url`, `events` (some of %s) and `kinds` (some of %s)", state.MaxWebhooks,
 			listValues(state.WebhookEventTypes()), listValues(state.WebhookKinds())),

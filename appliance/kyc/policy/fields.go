@@ -47,6 +47,10 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 	if err != nil {
 		return nil, err
 	}
+	page, err := pageTexts()
+	if err != nil {
+		return nil, err
+	}
 	imported := slices.Sorted(maps.Keys(lists))
 	known := slices.Compact(slices.Sorted(slices.Values(slices.Concat(imported, screening.PublishedNames()))))
 	own := slices.DeleteFunc(imported, func(name string) bool { return !state.IsOwnList(lists[name]) })
@@ -154,9 +158,21 @@ func NewForm(models *pack.Calibration, rules *ruleset.Rules, lists map[string]*c
 			Help: "How a customer reaches your staff. It is not translated, so give only a telephone number or an address."},
 		{Path: "capture/return_url", Label: "Return address", Inputs: text, Otherwise: "none",
 			Help: "An https address to which the last page leads. It is not told the result."},
+		{Path: "capture/return_urls", Label: "Return addresses of sessions", Inputs: []Input{{Kind: Addresses}}, Otherwise: "only the one above",
+			Help: "A session may name its own return address at or below one of these, with any query."},
+		{Path: "capture/embed_origins", Label: "Embedding sites", Inputs: []Input{{Kind: Addresses}}, Otherwise: "none",
+			Help: "Origins such as https://www.bank.example that may show the page in a frame."},
+		{Path: "capture/require_camera", Label: "Require the camera", Inputs: toggle,
+			Help: "The page then offers no upload of a file. A server cannot prove that a picture comes from a camera."},
+		{Path: "capture/require_challenge", Label: "Require the challenge", Inputs: toggle,
+			Help: "A customer who cannot take it asks your staff, and cannot send the photos without it."},
+		{Path: "capture/texts", Label: "Texts of the page", Layout: Keyed, Keys: 2, Otherwise: "the built-in texts",
+			Help: "Reword a text, or add a language. A text that a language lacks is shown in English.",
+			Inputs: []Input{{Label: "Language", Kind: Text, Choices: texts.Tags()}, {Label: "Key", Kind: Text, Choices: slices.Sorted(maps.Keys(page))},
+				{Label: "Text", Kind: Text}}},
 		{Path: "capture/consent", Label: "Consent text", Layout: Keyed, Keys: 1, Otherwise: "a general built-in text",
 			Help: "The version is recorded with each consent, so change it with the text. A language without a text gets the English one.",
-			Inputs: []Input{{Label: "Language", Kind: Choice, Choices: texts.Tags()}, {Key: "version", Label: "Version", Kind: Text},
+			Inputs: []Input{{Label: "Language", Kind: Text, Choices: texts.Tags()}, {Key: "version", Label: "Version", Kind: Text},
 				{Key: "text", Label: "Text", Kind: Prose}}},
 
 		{Section: "Integrations", Path: "webhooks", Label: "Fixed webhooks", Layout: Listed, Otherwise: "those that were added separately",

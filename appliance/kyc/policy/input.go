@@ -34,16 +34,17 @@ type InputKind string
 
 // The kinds of input.
 const (
-	Text    InputKind = "text"
-	Integer InputKind = "integer"
-	Rate    InputKind = "rate"   // typed in per cent, stored as a fraction
-	Switch  InputKind = "switch" // "on" or "off"
-	Choice  InputKind = "choice"
-	Several InputKind = "several" // some of the choices, separated by commas
-	Codes   InputKind = "codes"   // upper-case words, separated by commas or spaces
-	Prose   InputKind = "prose"   // paragraphs
-	Picture InputKind = "picture" // a file in base64
-	YAML    InputKind = "yaml"    // an object, written on several lines
+	Text      InputKind = "text"
+	Integer   InputKind = "integer"
+	Rate      InputKind = "rate"   // typed in per cent, stored as a fraction
+	Switch    InputKind = "switch" // "on" or "off"
+	Choice    InputKind = "choice"
+	Several   InputKind = "several"   // some of the choices, separated by commas
+	Codes     InputKind = "codes"     // upper-case words, separated by commas or spaces
+	Addresses InputKind = "addresses" // URLs, separated by commas or spaces
+	Prose     InputKind = "prose"     // paragraphs
+	Picture   InputKind = "picture"   // a file in base64
+	YAML      InputKind = "yaml"      // an object, written on several lines
 )
 
 const on, off = "on", "off"
@@ -109,6 +110,8 @@ func (in *Input) normalise(text string) string {
 		return strings.ReplaceAll(text, "\r\n", "\n")
 	case Several:
 		return strings.Join(slices.Compact(slices.Sorted(slices.Values(Words(text)))), ", ")
+	case Addresses:
+		return strings.Join(Words(text), ", ")
 	case Codes:
 		return strings.Join(Words(strings.ToUpper(text)), ", ")
 	case YAML:
@@ -130,7 +133,7 @@ func (in *Input) parse(typed string) (any, error) {
 	switch in.Kind {
 	case Switch:
 		return true, nil
-	case Several, Codes:
+	case Several, Codes, Addresses:
 		return Words(text), nil
 	case YAML:
 		return readObject(text)

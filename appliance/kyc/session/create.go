@@ -30,8 +30,20 @@ type Request struct {
 	Expected  measurement.ExpectedIdentity
 	Consent   *command.Consent // may be nil if there is a ticket
 	Ticket    *command.Ticket  // the first capture link; see package capture
+	Journey   Journey          // only with a ticket
 	Retakes   bool             // the client can handle retake requests
 	Attended  bool             // the caller vouches that the customer is with staff; see Attend
+}
+
+// Journey holds how a session's capture page fits into the bank's own pages. The address may name the customer, so it is stored sealed.
+type Journey struct {
+	ReturnURL string `json:"return_url,omitempty"`
+	Language  string `json:"language,omitempty"`
+}
+
+// JourneyPlace returns where a session's journey is stored.
+func JourneyPlace(session string) keys.FieldLocation {
+	return records.Place("sessions", "journey", session)
 }
 
 // Create creates a session. A repeated request returns the session as it was created.
@@ -99,7 +111,7 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 		}
 	}
 	if len(known) > 0 {
-		if len(r.Metadata) > 0 || expects {
+		if len(r.Metadata) > 0 || expects || r.Journey != (Journey{}) {
 			if k, _, err = s.store.Subject(c.Tenant, known[0].Id); err != nil {
 				return nil, err
 			}
@@ -128,6 +140,11 @@ func (s *Service) Create(ctx context.Context, c access.Caller, r Request, idem *
 	}
 	if expects {
 		if row.Expected, err = records.SealJSON(k, records.Place("sessions", "expected", row.Id), r.Expected); err != nil {
+			return nil, err
+		}
+	}
+	if r.Journey != (Journey{}) {
+		if row.Ticket.Journey, err = records.SealJSON(k, JourneyPlace(row.Id), r.Journey); err != nil {
 			return nil, err
 		}
 	}

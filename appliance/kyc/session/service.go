@@ -19,6 +19,7 @@ import (
 	"gatehouse/appliance/kyc/policy"
 	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/trust"
 	"gatehouse/engine"
 )
 
@@ -40,6 +41,7 @@ type Config struct {
 	Models    modelset.Source
 	Verifier  *measurement.Verifier
 	Policies  *policy.Manager
+	Trust     *trust.Service
 	Galleries *facesearch.Manager
 	Screening *screening.Service
 	Jobs      *jobs.Pool
@@ -55,19 +57,20 @@ type Service struct {
 	models    modelset.Source
 	verifier  *measurement.Verifier
 	policies  *policy.Manager
+	trust     *trust.Service
 	galleries *facesearch.Manager
 	allHits   *screening.Service
 	jobs      *jobs.Pool
 	pipeline  *pipeline.Pipeline
 	nodes     Nodes
 	metrics   pipeline.Metrics
-	prechecks atomic.Int32 // running selfie checks
+	prechecks atomic.Int32 // running checks of arriving pictures
 }
 
 // New returns a service.
 func New(c Config) *Service {
 	return &Service{store: c.Store, engine: c.Engine, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries,
-		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics}
+		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust}
 }
 
 // NewIdempotency returns the idempotency record for a request, or nil if it has no key.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"crypto/sha256"
+	_ "embed"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -12,38 +13,34 @@ import (
 	ui "gatehouse/ui/capture"
 )
 
-const detectorPrefix = "detector-"
-
-// detectorFile is the face detector as a static file.
-type detectorFile struct {
-	ui.Asset
-	name string // empty if there is no detector
-}
-
-func newDetectorFile(model []byte) *detectorFile {
+// newModelFile returns a model as a static file whose name has a prefix. Without a model, it has no name.
+func newModelFile(prefix string, model []byte) *ui.Asset {
 	if len(model) == 0 {
-		return &detectorFile{}
+		return &ui.Asset{}
 	}
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
 	_, _ = w.Write(model) // a bytes.Buffer does not fail
 	_ = w.Close()
 	sum := sha256.Sum256(model)
-	return &detectorFile{ui.Asset{Type: "application/octet-stream", Bytes: model, Gzip: packed.Bytes()}, fmt.Sprintf("%s%x.onnx", detectorPrefix, sum[:6])}
+	return &ui.Asset{Name: fmt.Sprintf("%s-%x.onnx", prefix, sum[:6]), Type: "application/octet-stream", Bytes: model, Gzip: packed.Bytes()}
 }
 
-func (h *Handler) detectorPath() string {
-	if name := h.detector().name; name != "" {
-		return h.root + "/assets/" + name
+func (h *Handler) modelPath(model *ui.Asset) string {
+	if model.Name == "" {
+		return ""
 	}
-	return ""
+	return h.root + "/assets/" + model.Name
 }
 
 // sendAsset sends a static file. Its name contains its hash, so it can be cached indefinitely.
 func (v *visit) sendAsset() error {
-	a, found := v.pages.Asset(v.r.PathValue("name"))
-	if !found && strings.HasPrefix(v.r.PathValue("name"), detectorPrefix) {
-		a, found = v.detector().Asset, v.r.PathValue("name") == v.detector().name
+	name := v.r.PathValue("name")
+	a, found := v.pages.Asset(name)
+	for prefix, model := range map[string]func() *ui.Asset{"detector-": v.detector, "mesh-": v.mesh} {
+		if strings.HasPrefix(name, prefix) {
+			a, found = *model(), name == model().Name
+		}
 	}
 	if !found {
 		return errNoRoute
@@ -52,11 +49,29 @@ func (v *visit) sendAsset() error {
 	return nil
 }
 
+// sendEmbedScript sends the script that the bank's own pages load. Its address is fixed, so it is cached only briefly.
+func (v *visit) sendEmbedScript() error {
+	a := v.pages.EmbedScript()
+	v.w.Header().Set("Cache-Control", "public, max-age=3600")
+	v.w.Header().Set("Cross-Origin-Resource-Policy", "cross-origin")
+	v.chosen = ""
+	v.send(http.StatusOK, a.Type, a.Bytes)
+	return nil
+}
+
+//go:embed openapi.yaml
+var description []byte
+
+func (v *visit) sendDescription() error {
+	v.send(http.StatusOK, "application/yaml", description)
+	return nil
+}
+
 func (v *visit) sendImmutable(a ui.Asset) {
 	h, content := v.w.Header(), a.Bytes
 	h.Set("Cache-Control", "public, max-age=31536000, immutable") // RFC 8246
 	h.Set("Vary", "Accept-Encoding")
-	h.Del("Set-Cookie")
+	v.chosen = "" // a shared cache must not keep a cookie
 	if len(a.Gzip) > 0 && acceptsGzip(v.r.Header.Get("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
 		content = a.Gzip

@@ -37,8 +37,8 @@ const rootPath = "/capture"
 type Config struct {
 	Base    *url.URL // from ParseBase
 	Proxies []netip.Prefix
-	// Detector is the ONNX model with which the page guides the selfie. It may be nil.
-	Detector []byte
+	// Detector and Mesh are the ONNX models with which the page guides the selfie and the challenge. They may be nil.
+	Detector, Mesh []byte
 	// ToProblem classifies the errors of the use cases, as for the API.
 	ToProblem func(error) *problem.Problem
 	// Fatal ends the process after a disk sync has failed.
@@ -58,11 +58,11 @@ type Services struct {
 // Handler serves all routes below /capture.
 type Handler struct {
 	Config
-	services atomic.Pointer[Services]
-	pages    *ui.Pages
-	detector func() *detectorFile
-	mux      *http.ServeMux
-	root     string // rootPath as customers see it
+	services       atomic.Pointer[Services]
+	pages          *ui.Pages
+	detector, mesh func() *ui.Asset
+	mux            *http.ServeMux
+	root           string // rootPath as customers see it
 
 	node, addresses, sessions, uploads, envelopes *limiter
 	memory                                        budget
@@ -78,7 +78,8 @@ func New(c Config) (*Handler, error) {
 	h := &Handler{Config: c, pages: pages, mux: http.NewServeMux(), root: c.Base.Path + rootPath, proxyWarning: rate.Sometimes{Interval: time.Hour},
 		node: newLimiter(nodeQuota()), addresses: newLimiter(addressQuota()), sessions: newLimiter(sessionQuota()), uploads: newLimiter(uploadQuota()),
 		envelopes: newLimiter(envelopeQuota())}
-	h.detector = sync.OnceValue(func() *detectorFile { return newDetectorFile(c.Detector) }) // not at the start, which it would slow down
+	h.detector = sync.OnceValue(func() *ui.Asset { return newModelFile("detector", c.Detector) }) // not at the start, which it would slow down
+	h.mesh = sync.OnceValue(func() *ui.Asset { return newModelFile("mesh", c.Mesh) })
 	for _, to := range routes() {
 		h.mux.HandleFunc(to.pattern, func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, to) })
 	}

@@ -26,10 +26,13 @@ func (v *visit) visitOfLink(deviceSecret string) tickets.Visit {
 // peek checks the link, and counts the request against its quota, which is apart from that of the token's holder.
 func (v *visit) peek(link tickets.Visit) (*tickets.Invitation, error) {
 	invitation, err := v.Tickets.Peek(v.r.Context(), link)
-	if err == nil && !v.acquire(v.sessions, "link "+invitation.Session) {
+	if err != nil {
+		return nil, err
+	}
+	if v.welcome(invitation.Session, invitation.Visitor); !v.acquire(v.sessions, "link "+invitation.Session) {
 		return nil, errTooMany
 	}
-	return invitation, err
+	return invitation, nil
 }
 
 // keepDevice gives the browser a secret before it redeems a link. A double tap or a lost response then yields the

@@ -2,8 +2,6 @@ package capture
 
 import (
 	"bytes"
-	"cmp"
-	"errors"
 	"slices"
 
 	tickets "gatehouse/appliance/kyc/capture"
@@ -19,16 +17,6 @@ func (v *visit) sendPage(status int, page *ui.View) error {
 	}
 	v.send(status, "text/html; charset=utf-8", html.Bytes())
 	return nil
-}
-
-// newPage returns a page with a tenant's branding. at is the link or the session that it belongs to.
-func (v *visit) newPage(s ui.State, b *tickets.Branding, at string) *ui.View {
-	page := &ui.View{State: s, Root: v.root + "/", Language: v.language(), Links: ui.Links{Page: at, Return: b.ReturnURL},
-		Brand: ui.Brand{Name: b.Name, Colour: b.Colour, Contact: b.Help}}
-	if len(b.Logo) > 0 {
-		page.Brand.Logo = at + "/logo"
-	}
-	return page
 }
 
 func describeKind(page *ui.View, kind string) {
@@ -96,10 +84,12 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 			page.Links.Previous = at + "?step=" + q.Slot
 		}
 	}
-	page.Links.Model = v.detectorPath()
+	page.Links.Model = v.modelPath(v.detector())
 	switch {
 	case page.State == ui.Challenge:
-		page.Links.Challenge, page.Links.Skip = at+"/challenge", at+"/skip/challenge"
+		if page.Links.Challenge, page.Links.Mesh = at+"/challenge", v.modelPath(v.mesh()); !p.Branding.RequireChallenge {
+			page.Links.Skip = at + "/skip/challenge"
+		}
 		if p.challenge.State == liveness.TryAgain {
 			page.Tries = 1
 		}
@@ -113,7 +103,7 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 			page.Links.Skip = at + "/skip/" + state.SlotBack
 		}
 	default:
-		page.Links.Upload = at + "/evidence/" + p.Pictures[shown].Slot
+		page.Links.Upload, page.Links.Preview = at+"/evidence/"+p.Pictures[shown].Slot, at+"/preview"
 		if page.State == ui.Back && (page.Taken || p.CanSkipBack) {
 			page.Links.Skip = at + "/skip/" + state.SlotBack
 		}
@@ -127,7 +117,7 @@ func (v *visit) describeCapture(page *ui.View, p progress, earlier string) {
 }
 
 // refusalPage returns the page for an error. It needs neither keys nor the cluster, but uses what they can tell.
-func (v *visit) refusalPage(r *refusal, cause error) *ui.View {
+func (v *visit) refusalPage(r *refusal) *ui.View {
 	if v.caller.Session != "" && (r.problem != "" || r.state == ui.Staff) {
 		if p, err := v.progress(); err == nil {
 			earlier := v.r.PathValue("slot")
@@ -139,11 +129,8 @@ func (v *visit) refusalPage(r *refusal, cause error) *ui.View {
 			return page
 		}
 	}
-	branding, tenant := &tickets.Branding{}, v.caller.Tenant
-	if d, ok := errors.AsType[*tickets.Denial](cause); ok {
-		tenant = cmp.Or(d.Tenant, tenant)
-	}
-	if tenant != "" {
+	branding := &tickets.Branding{}
+	if tenant := v.visitor.Tenant; tenant != "" {
 		if own, err := v.Tickets.Branding(tenant, v.language()); err == nil {
 			branding = own
 		}
@@ -158,6 +145,11 @@ func (v *visit) refusalPage(r *refusal, cause error) *ui.View {
 	page.Brand.Logo = "" // it would be refused as well
 	if r.state == ui.Staff {
 		page.State = ui.Unavailable
+	}
+	if step := v.visitor.Follows; step != "" && r.state == ui.Moved {
+		if page.Follows = stateOfStep(step); step == tickets.StepDone {
+			page.State = ui.Done
+		}
 	}
 	return page
 }

@@ -58,7 +58,7 @@ type consentText struct {
 
 func (p progress) state() sessionState {
 	s := sessionState{Step: p.Step, Kind: p.Kind, Language: p.Branding.Language, Expires: p.Expires, Pictures: []pictureState{}, Retake: p.Retake,
-		CanSkip: p.CanSkipBack || p.Step == stepChallenge, Challenge: p.challenge}
+		CanSkip: p.CanSkipBack || p.Step == stepChallenge && !p.Branding.RequireChallenge, Challenge: p.challenge}
 	if p.Step == tickets.StepChecking || p.Step == tickets.StepDone { // what the verification thinks of a picture must not show
 		return s
 	}

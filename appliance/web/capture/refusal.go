@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -110,7 +111,12 @@ func (v *visit) refuse(err error) {
 	if r.status >= http.StatusInternalServerError && err != r && !errors.Is(err, context.Canceled) {
 		v.Log.Error("a request failed", "request", v.id, "route", v.route, "error", err)
 	}
-	v.Metrics.CountCaptureRefusal(r.Code)
+	if d, ok := errors.AsType[*tickets.Denial](err); ok && d.Tenant != "" {
+		v.welcome(cmp.Or(v.r.PathValue("session"), tickets.SessionOf(v.r.PathValue("ticket"))), d.Visitor)
+	}
+	if v.visitor.Follows == "" { // a page that follows another device polls
+		v.Metrics.CountCaptureRefusal(r.Code)
+	}
 	if r == errTooMany || r == errUnavailable {
 		v.w.Header().Set("Retry-After", strconv.Itoa(int(max(retryAfter, p.After).Seconds())))
 	}
@@ -118,7 +124,7 @@ func (v *visit) refuse(err error) {
 	if v.wantsJSON() {
 		err = v.sendJSON(r.status, r)
 	} else {
-		err = v.sendPage(r.status, v.refusalPage(r, err))
+		err = v.sendPage(r.status, v.refusalPage(r))
 	}
 	if err != nil {
 		v.Log.Error("a page could not be written", "request", v.id, "error", err)

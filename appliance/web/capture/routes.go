@@ -24,6 +24,8 @@ func routes() []route {
 	return []route{
 		{"/", nothing, func(*visit) error { return errNoRoute }},
 		{"GET " + rootPath + "/assets/{name}", nothing, (*visit).sendAsset},
+		{"GET " + rootPath + "/embed.js", nothing, (*visit).sendEmbedScript},
+		{"GET " + rootPath + "/openapi.yaml", nothing, (*visit).sendDescription},
 		{"GET " + rootPath + "/ready", services, (*visit).sendReadiness},
 		{"GET " + link, services, (*visit).showLink},
 		{"GET " + link + "/logo", services, (*visit).sendLinkLogo},
@@ -33,6 +35,7 @@ func routes() []route {
 		{"POST " + session + "/consent", token, (*visit).consent},
 		{"POST " + session + "/evidence/{slot}", room, (*visit).putPicture},
 		{"PUT " + session + "/evidence/{slot}", room, (*visit).putPicture},
+		{"POST " + session + "/preview", room, (*visit).preview},
 		{"PUT " + session + "/chip", room, (*visit).putChip},
 		{"POST " + session + "/skip/document_back", token, (*visit).skipBack},
 		{"GET " + session + "/challenge", token, (*visit).showChallenge},

@@ -3,7 +3,9 @@ package capture
 import (
 	"bufio"
 	"bytes"
+	"image/jpeg"
 	"io"
+	"net/http"
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/session"
@@ -51,6 +53,29 @@ func (v *visit) putPicture() error {
 		return err
 	}
 	return v.nextUnless(v.Tickets.Put(v.r.Context(), v.caller, session.Upload{Slot: slot, Body: picture}))
+}
+
+// preview answers with the rectified document in a picture that the customer has yet to confirm, or with no content.
+func (v *visit) preview() error {
+	const maxBytes = 1 << 20 // the page sends a reduced copy
+	v.body.isBuffered = true
+	data, err := v.claim.readAll(v.body, "the picture", maxBytes)
+	if err != nil {
+		return err
+	}
+	page, err := v.Tickets.Preview(v.r.Context(), v.caller, data)
+	if err != nil {
+		return err
+	}
+	var b bytes.Buffer
+	status := http.StatusNoContent
+	if page != nil {
+		status, err = http.StatusOK, jpeg.Encode(&b, page.Image(), &jpeg.Options{Quality: 85})
+	}
+	if err == nil {
+		v.send(status, "image/jpeg", b.Bytes())
+	}
+	return err
 }
 
 // checkStep refuses the upload of a tab that shows a step which is over, because it would undo what the customer did in

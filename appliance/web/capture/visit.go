@@ -1,7 +1,6 @@
 package capture
 
 import (
-	"cmp"
 	"encoding/json"
 	"mime"
 	"net/http"
@@ -44,6 +43,12 @@ type visit struct {
 	caller    tickets.Caller
 	chosen    string // the language that this request chooses
 	status    int    // 0 until the response is written
+
+	// The rest is set by welcome.
+	session string
+	visitor tickets.Visitor
+	texts   ui.Texts
+	origins []string
 }
 
 // admit checks the limits and the credential that a route needs.
@@ -152,6 +157,7 @@ func (v *visit) authenticate() error {
 	}
 	c.Request, c.Route = v.id, v.route
 	v.caller = c
+	v.welcome(c.Session, c.Visitor)
 	v.r = v.r.WithContext(onnx.Claim{Owner: c.Tenant}.Context(v.r.Context()))
 	return nil
 }
@@ -177,23 +183,6 @@ func (v *visit) cookie(name string) string {
 		return ""
 	}
 	return c.Value
-}
-
-// setCookie sets a cookie for a path. SameSite must be Lax, because customers arrive from a message on another site.
-func (v *visit) setCookie(name, value, path string) {
-	http.SetCookie(v.w, &http.Cookie{Name: name, Value: value, Path: path, MaxAge: int(cookieLife.Seconds()), Secure: true, HttpOnly: true,
-		SameSite: http.SameSiteLaxMode})
-}
-
-func (v *visit) chooseLanguage(tag string) {
-	if slices.Contains(ui.Languages(), tag) {
-		v.chosen = tag
-		v.setCookie(languageCookie, tag, v.root)
-	}
-}
-
-func (v *visit) language() string {
-	return ui.Negotiate(cmp.Or(v.chosen, v.cookie(languageCookie)), v.r.Header.Get("Accept-Language"))
 }
 
 // fields holds all that a request without pictures can say.
@@ -239,6 +228,7 @@ func parseFields(kind string, text []byte) (f fields, err error) {
 }
 
 func (v *visit) send(status int, kind string, content []byte) {
+	v.keepLanguage()
 	v.w.Header().Set("Content-Type", kind)
 	v.w.Header().Set("Content-Length", strconv.Itoa(len(content)))
 	v.status = status

@@ -92,7 +92,7 @@ func (v *requestContext) issueLink() error {
 	if err != nil {
 		return err
 	}
-	if _, err := v.Capture.Issue(v.ctx(), v.who, id, life, idem); err != nil {
+	if _, err := v.Capture.Issue(v.ctx(), v.who, id, life, session.Journey{}, idem); err != nil {
 		return err
 	}
 	return v.redirect(progressPath(id))

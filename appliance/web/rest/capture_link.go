@@ -27,6 +27,7 @@ func (s *Server) createWithLink(w http.ResponseWriter, r *http.Request, c access
 	if err != nil {
 		return err
 	}
+	req.Journey = journeyOf(in)
 	made, link, err := s.Capture.Create(r.Context(), c, req, life, idem)
 	if err != nil {
 		return err
@@ -57,7 +58,7 @@ func (s *Server) IssueCaptureLink(w http.ResponseWriter, r *http.Request, id api
 		if err != nil {
 			return err
 		}
-		link, err := s.Capture.Issue(r.Context(), c, id, life, idem)
+		link, err := s.Capture.Issue(r.Context(), c, id, life, journeyOf(in), idem)
 		if err != nil {
 			return err
 		}
@@ -93,6 +94,16 @@ func (s *Server) RecordConsent(w http.ResponseWriter, r *http.Request, id api.Se
 		}
 		return writeJSON(w, http.StatusOK, sessionResponse(found, s.responseOptionsFor(r)))
 	})
+}
+
+func journeyOf(in api.CaptureRequest) (j session.Journey) {
+	if in.ReturnUrl != nil {
+		j.ReturnURL = *in.ReturnUrl
+	}
+	if in.Language != nil {
+		j.Language = *in.Language
+	}
+	return j
 }
 
 func parseLinkLife(in api.CaptureRequest, field string) (time.Duration, error) {

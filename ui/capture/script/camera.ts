@@ -1,7 +1,9 @@
+import { findNearLens, setUp, switchTorch } from "./lens";
+import { recall, remember } from "./page";
 import { newCanvas, toGrey, toJPEG, type Rect } from "./pixels";
 
 export type Subject = "document" | "face";
-export type Trouble = "unsupported" | "denied" | "missing" | "busy" | "black" | "frozen" | "unplugged";
+export type Trouble = "unsupported" | "denied" | "silent" | "missing" | "busy" | "black" | "frozen" | "unplugged";
 /** The camera is paused while the tab is hidden, and starts again by itself. */
 export type CameraState = "starting" | "live" | "paused" | Trouble;
 
@@ -18,6 +20,8 @@ const checksUntilTrouble = 8;
 const checksUntilFirstFrame = 24;
 const checksUntilTrusted = 40;
 const blackLevel = 8;
+/** After this time, a request for the camera gets advice. Some apps never answer it. */
+const checksUntilSilent = 40;
 
 const photoSide = 2560;
 const photoBytes = 3 << 20;
@@ -27,6 +31,7 @@ export class Camera {
   state: CameraState = "paused";
   /** Whether switchDevice has another camera to offer. */
   hasOthers = false;
+  hasTorch = false;
   /** Whether the preview should be mirrored. Photographs and frames never are. */
   isMirrored = false;
   /** Whether the camera ceased to be live because its picture stood still. It holds during the restart that follows. */
@@ -45,7 +50,9 @@ export class Camera {
     private readonly video: HTMLVideoElement,
     readonly subject: Subject,
     private readonly onState: (state: CameraState) => void,
-  ) {}
+  ) {
+    this.chosenDevice = recall<string>(`camera-${subject}`) ?? undefined;
+  }
 
   /** Opens the camera, also after trouble. It reports through onState and never rejects. */
   async start(): Promise<void> {
@@ -58,8 +65,13 @@ export class Camera {
   /** Opens the next camera. */
   async switchDevice(): Promise<void> {
     const all = await deviceIDs();
-    this.chosenDevice = all[(all.indexOf(this.lastDevice ?? "") + 1) % all.length];
+    this.choose(all[(all.indexOf(this.lastDevice ?? "") + 1) % all.length]);
     await this.start();
+  }
+
+  /** Switches the torch on or off. It goes out with the camera. */
+  light(isOn: boolean): void {
+    for (const track of this.stream?.getVideoTracks() ?? []) switchTorch(track, isOn);
   }
 
   /** Switches the camera off until the next start. */
@@ -90,9 +102,9 @@ export class Camera {
     return { x: (videoWidth - width) / 2, y: (videoHeight - height) / 2, width, height };
   }
 
-  /** Copies a part of the current frame to a new canvas whose sides are at most maxSide. */
-  draw(maxSide: number, part: Rect = this.frame): CanvasRenderingContext2D {
-    const scale = Math.min(1, maxSide / Math.max(part.width, part.height));
+  /** Copies a part of the current frame to a new canvas whose sides are at most maxSide. It enlarges a small part only if asked to. */
+  draw(maxSide: number, part: Rect = this.frame, enlarges = false): CanvasRenderingContext2D {
+    const scale = Math.min(enlarges ? Infinity : 1, maxSide / Math.max(part.width, part.height));
     const context = newCanvas(Math.max(1, Math.round(scale * part.width)), Math.max(1, Math.round(scale * part.height)));
     context.imageSmoothingQuality = "medium";
     context.drawImage(this.video, part.x, part.y, part.width, part.height, 0, 0, context.canvas.width, context.canvas.height);
@@ -100,8 +112,8 @@ export class Camera {
   }
 
   /** Is like draw, but returns the pixels. */
-  sample(maxSide: number, part?: Rect): ImageData {
-    const context = this.draw(maxSide, part);
+  sample(maxSide: number, part?: Rect, enlarges = false): ImageData {
+    const context = this.draw(maxSide, part, enlarges);
     const pixels = context.getImageData(0, 0, context.canvas.width, context.canvas.height);
     context.canvas.width = context.canvas.height = 0;
     return pixels;
@@ -120,6 +132,11 @@ export class Camera {
         resolve(false);
       }, ms);
     });
+  }
+
+  /** Keeps a camera for the other side of the document, and for a retake. */
+  private choose(device: string): void {
+    remember(`camera-${this.subject}`, (this.chosenDevice = device));
   }
 
   private report(state: CameraState): void {
@@ -157,21 +174,28 @@ export class Camera {
     const generation = this.generation;
     const isOvertaken = (): boolean => generation !== this.generation;
     this.report("starting");
+    let checks = 0;
+    this.watchdog = setInterval(() => ++checks === checksUntilSilent && this.report("silent"), checkMs); // the request stays open
     const stream = await this.request(isOvertaken);
     const devices = await deviceIDs(); // complete only once the customer has allowed the camera
     if (isOvertaken()) return typeof stream === "string" ? undefined : stopTracks(stream);
+    clearInterval(this.watchdog);
     this.hasOthers = devices.length > 1;
     if (typeof stream === "string") return this.report(stream === "missing" ? ifMissing : stream);
 
     const [track] = stream.getVideoTracks();
     const { deviceId, facingMode } = track.getSettings();
     this.stream = stream;
+    if (this.subject === "document" && !this.chosenDevice && deviceId) {
+      this.choose((await findNearLens(track)) ?? deviceId);
+      if (isOvertaken()) return;
+      if (track.readyState === "ended") return this.open(ifMissing);
+    }
     this.lastDevice = deviceId;
     // A webcam names no direction. It faces the customer, but mirrored print would look like a mistake.
     this.isMirrored = this.subject === "face" && facingMode !== "environment";
     track.addEventListener("ended", () => isOvertaken() || this.recover("unplugged"));
-    // Where the camera cannot focus, the browser ignores or refuses this.
-    if (this.subject === "document") track.applyConstraints({ ...track.getConstraints(), advanced: [{ focusMode: "continuous" } as object] }).catch(() => {});
+    this.hasTorch = this.subject === "document" && setUp(track).hasTorch;
     Object.assign(this.video, { muted: true, playsInline: true, srcObject: stream });
     this.video.play().catch(() => {}); // the watchdog notices if no frames come
     this.watch();

@@ -2,16 +2,19 @@
 import type { Camera } from "./camera";
 import type { Detector } from "./detector";
 import { guide, type Advice } from "./guidance";
+import { coach, settle, type Feedback, type Head, type Movement } from "./head";
 import { toJPEG } from "./pixels";
 import { sleep, within } from "./wait";
 
 export type Instruction = "centre" | "turn_left" | "turn_right" | "look_up" | "closer" | "colours" | "sending" | "reconnecting";
 
 export interface ChallengeView {
-  /** Shows an instruction. Steps count from 1. */
-  instruct(instruction: Instruction, step: number): void;
+  instruct(instruction: Instruction): void;
+  /** Shows which movement comes next, and why the last one is repeated. */
+  count(step: Step): void;
+  respond(feedback: Feedback): void;
   advise(advice: Advice | null): void;
-  /** Shows how much of the step has passed, from 0 to 1. */
+  /** Shows how much of the step is done, from 0 to 1. */
   progress(fraction: number): void;
   /** Fills the screen with a CSS colour at once, or ends that. */
   paint(colour: string | null): void;
@@ -27,19 +30,23 @@ export interface ChallengeOptions {
   url: string;
   noFlash: boolean;
   detector?: Detector;
+  head?: Head;
   view: ChallengeView;
   signal: AbortSignal;
 }
 
-interface Step {
+export interface Step {
   number: number;
-  action: "turn_left" | "turn_right" | "look_up" | "come_closer" | "colours";
+  action: Movement | "colours";
   colours?: string[];
   colour_ms?: number;
   duration_ms: number;
   interval_ms: number;
   min_frames: number;
   max_frames: number;
+  counted?: number;
+  needed?: number;
+  repeat?: string;
 }
 
 interface Status {
@@ -59,7 +66,7 @@ const frameSide = 640;
 const frameBytes = 64 << 10; // a step then crosses a slow network within the server's time
 /** How long the customer may take to get into position before the first step, and before a later one. */
 const [firstCentreMs, laterCentreMs] = [8000, 3000];
-/** The least time between two steps, to face the camera again. */
+/** The time between two steps, to face the camera again or to read why a step is repeated. It ends when the page sees the head at rest. */
 const pauseMs = 1500;
 /** How long a slow phone may record to get enough frames. */
 const longestStepMs = 8000;
@@ -78,25 +85,28 @@ class Ended extends Error {
 
 /** Runs one try. It rejects only if the signal aborts. */
 export async function runChallenge(camera: Camera, options: ChallengeOptions): Promise<Outcome> {
-  const { url, noFlash, view, signal } = options;
+  const { url, noFlash, head, view, signal } = options;
   try {
-    view.instruct("centre", 0);
+    view.instruct("centre");
     await centre(camera, firstCentreMs, options);
     await requireMotion(camera, signal);
     const start = new Blob([JSON.stringify({ no_flash: noFlash })], { type: "application/json" });
-    let status = await send(url, start, 0, options);
+    const rest = await head?.look(camera);
+    let status = await send(url, start, options);
     while (status.state === "running" && status.step) {
       const { step } = status;
+      view.count(step);
       const frames = await record(camera, step, options);
-      view.instruct("centre", step.number); // while the frames travel
+      view.instruct("centre"); // while the frames travel
       view.progress(0);
-      const pause = sleep(pauseMs, signal).catch(() => {});
-      status = await send(`${url}/steps`, await pack(status, step, frames, signal), step.number, options);
-      if (status.state !== "running") break;
-      await pause;
-      if (step.action === "come_closer") await centre(camera, laterCentreMs, options);
+      const pause = (head && rest ? settle(camera, head, rest, laterCentreMs, signal) : sleep(pauseMs, signal)).catch(() => {});
+      status = await send(`${url}/steps`, await pack(status, step, frames, signal), options);
+      if (status.state !== "running" || !status.step) break;
+      view.count(status.step);
+      await Promise.all([pause, sleep(status.step.repeat ? pauseMs : 0, signal)]);
+      if (step.action === "come_closer" && !rest) await centre(camera, laterCentreMs, options);
     }
-    view.instruct("sending", 0);
+    view.instruct("sending");
     return "finished";
   } catch (error) {
     if (signal.aborted) throw signal.reason;
@@ -126,29 +136,46 @@ async function requireMotion(camera: Camera, signal: AbortSignal): Promise<void>
   throw new Ended("frozen");
 }
 
-/** Shows a step and grabs its frames. They are encoded later, so that nothing disturbs the timing. */
-function record(camera: Camera, step: Step, { view, signal }: ChallengeOptions): Promise<Frame[]> {
+/**
+ * Shows a step and grabs its frames. They are encoded later, so that nothing disturbs the timing. A movement ends when the page has
+ * seen it, and gets more time while it has not. If the page cannot see the head, it takes as long as the server says.
+ */
+function record(camera: Camera, step: Step, { head, view, signal }: ChallengeOptions): Promise<Frame[]> {
   const frames: Frame[] = [];
-  view.instruct(step.action === "come_closer" ? "closer" : step.action, step.number);
+  view.instruct(step.action === "come_closer" ? "closer" : step.action);
   const shownAt = performance.now();
   const elapsed = (): number => performance.now() - shownAt;
   const stopColours = showColours(step, elapsed, view);
+  let [isWatched, isOver, isRecording] = [false, false, true];
+  const watch = async (asked: Movement, head: Head): Promise<void> => {
+    for await (const { feedback, progress, isFinal } of coach(camera, head, asked, signal)) {
+      if (!isRecording) return;
+      [isWatched, isOver] = [true, isFinal];
+      view.respond(feedback);
+      view.progress(progress);
+    }
+  };
+  if (head && step.action !== "colours") watch(step.action, head).catch(() => {}); // it fails only if the signal aborts
 
   const grab = async (): Promise<Frame[]> => {
     for (let due = 0; frames.length < step.max_frames; ) {
       await sleep(due - elapsed(), signal);
+      const isLast = isOver; // this frame comes after the one in which the page saw the movement
       const isNew = await camera.nextFrame(1000); // the same picture twice would look like a recording
       const ms = Math.round(elapsed());
       if (camera.state !== "live") throw new Ended("interrupted");
       if (isNew && ms > (frames[frames.length - 1]?.ms ?? -1)) frames.push({ canvas: camera.draw(frameSide).canvas, ms });
-      view.progress(Math.min(1, ms / step.duration_ms));
-      if (ms > longestStepMs) throw new Ended("interrupted"); // the server would count it as a failed try
-      if (ms >= step.duration_ms && frames.length >= step.min_frames) break;
+      if (!isWatched) view.progress(Math.min(1, ms / step.duration_ms));
+      if (ms > longestStepMs) throw new Ended("interrupted"); // the server could not measure it
+      if ((isLast || ms >= step.duration_ms * (isWatched ? 1.5 : 1)) && frames.length >= step.min_frames) break;
       due = step.interval_ms * (Math.floor(ms / step.interval_ms) + 1); // a slow phone skips frames
     }
     return frames;
   };
-  return grab().finally(stopColours);
+  return grab().finally(() => {
+    isRecording = false;
+    stopColours();
+  });
 }
 
 /** Shows a step's colours on time, and holds the last one until the returned function is called. */
@@ -197,7 +224,7 @@ async function pack({ nonce, previous }: Status, step: Step, frames: Frame[], si
 }
 
 /** Posts a request until it is answered. The server takes the same request twice as one. */
-async function send(url: string, body: Blob | FormData, step: number, { view, signal }: ChallengeOptions): Promise<Status> {
+async function send(url: string, body: Blob | FormData, { view, signal }: ChallengeOptions): Promise<Status> {
   const giveUpAt = performance.now() + retryForMs;
   for (let attempt = 0; ; attempt++) {
     let waitMs = Math.min(4000, 250 * 2 ** attempt);
@@ -209,7 +236,7 @@ async function send(url: string, body: Blob | FormData, step: number, { view, si
         waitMs = Math.max(waitMs, 1000 * Math.min(10, Number(response.headers.get("Retry-After")) || 0));
       });
       if (status && attempt > 0 && status.state === "running") {
-        view.instruct("centre", step); // the customer has waited, and may have looked away
+        view.instruct("centre"); // the customer has waited, and may have looked away
         await sleep(pauseMs, signal);
       }
       if (status) return status;
@@ -217,7 +244,7 @@ async function send(url: string, body: Blob | FormData, step: number, { view, si
       if (error instanceof Ended || signal.aborted) throw error;
     }
     if (performance.now() > giveUpAt) throw new Ended("offline");
-    view.instruct("reconnecting", step);
+    view.instruct("reconnecting");
     await sleep(waitMs, signal);
   }
 }

@@ -15,11 +15,11 @@ function trust(url: string): string {
   return (trustedURL ??= trustedTypes?.createPolicy("gatehouse-worker", { createScriptURL: () => url }).createScriptURL(url) ?? url);
 }
 
-/** Detector finds faces in a Worker. It never throws, because guidance can do without it. */
-export class Detector {
+/** Model runs a model in a Worker. It never throws, because guidance can do without it. */
+export class Model<T> {
   private worker?: Worker;
   private isBusy = true; // at first with loading the model
-  private answer?: (faces: Rect[] | undefined) => void;
+  private answer?: (result: T | undefined) => void;
 
   constructor(workerURL: string, modelURL: string) {
     try {
@@ -28,7 +28,7 @@ export class Detector {
       return;
     }
     this.worker.onerror = () => this.close();
-    this.worker.onmessage = ({ data }: MessageEvent<Rect[] | null>) => {
+    this.worker.onmessage = ({ data }: MessageEvent<T | null>) => {
       if (!data) return this.close();
       this.isBusy = false;
       this.answer?.(data);
@@ -40,15 +40,13 @@ export class Detector {
     return !this.worker;
   }
 
-  /** Returns the faces in the current frame, largest first, in its pixels. It returns undefined if it is busy or has failed. */
-  async detect(camera: Camera): Promise<Rect[] | undefined> {
+  /** Returns the model's result for a picture, or undefined if it is busy or has failed. */
+  protected async run(picture: () => ImageData): Promise<T | undefined> {
     if (!this.worker || this.isBusy) return undefined;
-    const { width, height } = camera.frame;
-    const pixels = camera.sample(Math.max(width, height) * Math.min(inputWidth / width, inputHeight / height));
+    const pixels = picture();
     this.isBusy = true;
     this.worker.postMessage(pixels, [pixels.data.buffer]);
-    const faces = await new Promise<Rect[] | undefined>((resolve) => (this.answer = resolve));
-    return faces?.map((f) => ({ x: f.x * width, y: f.y * height, width: f.width * width, height: f.height * height }));
+    return new Promise<T | undefined>((resolve) => (this.answer = resolve));
   }
 
   /** Ends the Worker. */
@@ -56,5 +54,20 @@ export class Detector {
     this.worker?.terminate();
     this.worker = undefined;
     this.answer?.(undefined);
+  }
+}
+
+/** Detector finds faces. */
+export class Detector extends Model<Rect[]> {
+  /** The largest face that was found last. */
+  last?: Rect;
+
+  /** Returns the faces in the current frame, largest first, in its pixels. It returns undefined if it is busy or has failed. */
+  async detect(camera: Camera): Promise<Rect[] | undefined> {
+    const { width, height } = camera.frame;
+    const found = await this.run(() => camera.sample(Math.max(width, height) * Math.min(inputWidth / width, inputHeight / height)));
+    const faces = found?.map((f) => ({ x: f.x * width, y: f.y * height, width: f.width * width, height: f.height * height }));
+    this.last = faces?.[0] ?? this.last;
+    return faces;
   }
 }

@@ -1,15 +1,15 @@
-// Runs the face detector in plain JavaScript. ONNX Runtime for the web would be faster, but it is ten times the size
-// of the whole page and needs 'wasm-unsafe-eval'. Only the forms of each operator that the detector uses are supported.
+// Runs the face detector and the face mesh in plain JavaScript. ONNX Runtime for the web would be faster, but it is ten times the
+// size of the whole page and needs 'wasm-unsafe-eval'. Only the forms of each operator that these two use are supported.
 import type { Graph, Operation, Tensor } from "./onnx";
 
 const product = (dims: number[]): number => dims.reduce((a, b) => a * b, 1);
 const zeros = (dims: number[]): Tensor => ({ dims, data: new Float32Array(product(dims)) });
 
-/** Surrounds each channel with zeros. */
-function pad(x: Tensor, by: number): Tensor {
-  if (by === 0) return x;
+/** Surrounds each channel with zeros: `by` rows and columns before it, and `after` behind it. */
+function pad(x: Tensor, by: number, after: number): Tensor {
+  if (by + after === 0) return x;
   const [, channels, height, width] = x.dims;
-  const y = zeros([1, channels, height + 2 * by, width + 2 * by]);
+  const y = zeros([1, channels, height + by + after, width + by + after]);
   for (let c = 0; c < channels; c++) {
     for (let row = 0; row < height; row++) {
       const from = (c * height + row) * width;
@@ -71,29 +71,65 @@ function multiply(w: Float32Array, planes: Float32Array, bias: Float32Array, pix
   }
 }
 
-function convolve([input, w, bias = zeros([w.dims[0]])]: Tensor[], { ints }: Operation): Tensor {
-  const [[stride], [dilation], [groups], [channels, , kernel]] = [ints.strides, ints.dilations, ints.group, w.dims];
-  const x = pad(input, ints.pads[0]);
+/** Is multiply for the few values of any other shape. */
+function multiplySlowly(w: Float32Array, planes: Float32Array, bias: Float32Array, pixels: number, out: Float32Array): void {
+  const depth = w.length / bias.length;
+  for (let o = 0; o < out.length; o++) {
+    const c = Math.floor(o / pixels);
+    let sum = bias[c];
+    for (let k = c * depth, end = k + depth, i = o % pixels; k < end; k++, i += pixels) sum += w[k] * planes[i];
+    out[o] = sum;
+  }
+}
+
+/** Returns factor × x + offset, with one of each for every channel. */
+function scaleChannels(x: Tensor, factor: (c: number) => number, offset: (c: number) => number): Tensor {
+  const [y, plane] = [zeros(x.dims), x.dims[2] * x.dims[3]];
+  for (let c = 0, i = 0, v = x.data, out = y.data; c < x.dims[1]; c++) {
+    for (const end = i + plane, a = factor(c), b = offset(c); i < end; i++) out[i] = a * v[i] + b;
+  }
+  return y;
+}
+
+function convolve([input, w, bias = zeros([w.dims[0]])]: Tensor[], { ints, isSame }: Operation): Tensor {
+  const [[stride], [dilation], [groups], [channels, , kernel]] = [ints.strides ?? [1], ints.dilations ?? [1], ints.group ?? [1], w.dims];
+  if (groups === channels && kernel === 1) return scaleChannels(input, (c) => w.data[c], (c) => bias.data[c]);
+  const side = input.dims[2];
+  const padding = isSame ? Math.max(0, (Math.ceil(side / stride) - 1) * stride + kernel - side) : 2 * (ints.pads?.[0] ?? 0);
+  const x = pad(input, padding >> 1, padding - (padding >> 1));
   const [height, width] = x.dims.slice(2).map((side) => Math.floor((side - dilation * (kernel - 1) - 1) / stride) + 1);
   const y = zeros([1, channels, height, width]);
-  if (groups === channels && kernel === 3 && dilation === 1) {
+  if (groups === 1) {
+    const fitsRegisters = channels % 2 === 0 && (height * width) % 4 === 0;
+    (fitsRegisters ? multiply : multiplySlowly)(w.data, unfold(x, kernel, stride, dilation, height, width), bias.data, height * width, y.data);
+  } else if (groups === channels && kernel === 3 && dilation === 1) {
     depthwise(x, w.data, bias.data, stride, y);
-  } else if (groups === 1 && channels % 2 === 0 && (height * width) % 4 === 0) {
-    multiply(w.data, unfold(x, kernel, stride, dilation, height, width), bias.data, height * width, y.data);
   } else {
     throw new Error(`a convolution of shape ${w.dims} is not supported`);
   }
   return y;
 }
 
-/** Normalises each channel, with the default epsilon. */
-function normalise([x, scale, bias, mean, variance]: Tensor[]): Tensor {
-  const [y, plane] = [zeros(x.dims), x.dims[2] * x.dims[3]];
-  for (let c = 0, i = 0, v = x.data, out = y.data; c < x.dims[1]; c++) {
-    const factor = scale.data[c] / Math.sqrt(variance.data[c] + 1e-5);
-    for (const end = i + plane, offset = bias.data[c] - factor * mean.data[c]; i < end; i++) out[i] = factor * v[i] + offset;
+/** Keeps the largest of every 2×2 values. */
+function maxPool([{ dims: [, channels, height, width], data: v }]: Tensor[]): Tensor {
+  const y = zeros([1, channels, height / 2, width / 2]);
+  for (let row = 0, o = 0, out = y.data; row < channels * height; row += 2) {
+    for (let i = row * width, end = i + width; i < end; i += 2) out[o++] = Math.max(v[i], v[i + 1], v[i + width], v[i + width + 1]);
   }
   return y;
+}
+
+/** Appends channels of zeros. */
+function padChannels([x, pads]: Tensor[]): Tensor {
+  const y = zeros([1, x.dims[1] + pads.data[5], x.dims[2], x.dims[3]]);
+  y.data.set(x.data);
+  return y;
+}
+
+/** Normalises each channel, with the default epsilon. */
+function normalise([x, scale, bias, mean, variance]: Tensor[]): Tensor {
+  const factor = (c: number): number => scale.data[c] / Math.sqrt(variance.data[c] + 1e-5);
+  return scaleChannels(x, factor, (c) => bias.data[c] - factor(c) * mean.data[c]);
 }
 
 function relu([x]: Tensor[]): Tensor {
@@ -105,6 +141,14 @@ function relu([x]: Tensor[]): Tensor {
 /** Returns an operator on two tensors, of which the second has the shape of the first or is a scalar. */
 function elementwise(f: (a: number, b: number) => number): (inputs: Tensor[]) => Tensor {
   return ([a, b]) => ({ dims: a.dims, data: a.data.map((v, i) => f(v, b.data[i % b.data.length])) });
+}
+
+/** Is the sum as elementwise would give it, without a call for each of the mesh's many values. */
+function add([a, b]: Tensor[]): Tensor {
+  if (b.data.length !== a.data.length) return elementwise((x, y) => x + y)([a, b]);
+  const y = zeros(a.dims);
+  for (let i = 0, u = a.data, v = b.data, out = y.data; i < out.length; i++) out[i] = u[i] + v[i];
+  return y;
 }
 
 function concat(inputs: Tensor[], { ints: { axis: [axis] } }: Operation): Tensor {
@@ -128,13 +172,18 @@ function slice([x]: Tensor[], { ints: { starts: [start], ends: [end] } }: Operat
   return y;
 }
 
-/** Moves the channels to the last axis. */
-function transpose([{ dims: [, channels, height, width], data }]: Tensor[]): Tensor {
-  return { dims: [1, height, width, channels], data: data.map((_, i) => data[(i % channels) * height * width + Math.floor(i / channels)]) };
+/** Moves the channels to the last axis, or from there. */
+function transpose([{ dims, data }]: Tensor[], { ints: { perm } }: Operation): Tensor {
+  const y = zeros(perm.map((axis) => dims[axis]));
+  const columns = perm[1] === 3 ? dims[3] : dims[2] * dims[3];
+  for (let row = 0, i = 0, rows = data.length / columns, out = y.data; row < rows; row++) {
+    for (let column = 0; column < columns; column++) out[column * rows + row] = data[i++];
+  }
+  return y;
 }
 
 const operators: Record<string, (inputs: Tensor[], operation: Operation) => Tensor> = {
-  Add: elementwise((a, b) => a + b),
+  Add: add,
   BatchNormalization: normalise,
   Concat: concat,
   Constant: (_, { value }) => value ?? zeros([]),
@@ -142,7 +191,9 @@ const operators: Record<string, (inputs: Tensor[], operation: Operation) => Tens
   Div: elementwise((a, b) => a / b),
   Exp: ([x]) => ({ dims: x.dims, data: x.data.map(Math.exp) }),
   Gather: ([x, index]) => ({ dims: [], data: Float32Array.of(x.data[index.data[0]]) }),
+  MaxPool: maxPool,
   Mul: elementwise((a, b) => a * b),
+  Pad: padChannels,
   Relu: relu,
   Reshape: ([x, shape]) => ({ dims: Array.from(shape.data, (d) => (d < 0 ? x.data.length / -product([...shape.data]) : d)), data: x.data }),
   Shape: ([x]) => ({ dims: [x.dims.length], data: Float32Array.from(x.dims) }),
@@ -155,7 +206,7 @@ const operators: Record<string, (inputs: Tensor[], operation: Operation) => Tens
 
 /** Runs a graph on its input, and returns the named outputs. */
 export function execute(graph: Graph, input: Tensor, outputs: string[]): Tensor[] {
-  const values = new Map(graph.weights).set("input", input);
+  const values = new Map(graph.weights).set("input", input).set("input_1", input);
   const get = (name: string): Tensor => {
     const tensor = values.get(name);
     if (!tensor) throw new Error(`the model has no value ${name}`);

@@ -1,21 +1,55 @@
 // The challenge as the customer sees it. challenge.ts records it and talks to the server.
 
 import { runChallenge, type ChallengeView, type Instruction } from "./challenge";
+import { Head } from "./head";
 import { advance, element, recall, remember, showProblem, text } from "./page";
 import { Stage } from "./stage";
 
 const icons: Partial<Record<Instruction, string>> = { turn_left: "left", turn_right: "right", look_up: "up", closer: "expand" };
 
+/** Returns a function that signals success to somebody who is looking away. Browsers allow sound only if it is prepared during a click. */
+function newChime(): () => void {
+  const audio = window.AudioContext && new AudioContext();
+  return () => {
+    navigator.vibrate?.(120);
+    if (!audio) return;
+    const [tone, volume] = [audio.createOscillator(), audio.createGain()];
+    tone.frequency.value = 880;
+    volume.gain.value = 0.15;
+    volume.gain.setTargetAtTime(0, audio.currentTime + 0.08, 0.04);
+    tone.connect(volume).connect(audio.destination);
+    tone.start();
+    tone.stop(audio.currentTime + 0.3);
+  };
+}
+
 /** Returns the view of a try. With noFlash it never paints, whatever step the server sends. */
-function newView(stage: Stage, noFlash: boolean): ChallengeView {
+function newView(stage: Stage, noFlash: boolean, chime: () => void): ChallengeView {
   const [flash, ring] = [element("#flash"), element<SVGElement>("#ring")];
+  const canvas = element<HTMLCanvasElement>("#flash canvas").getContext("2d");
+  let shown = "";
   return {
+    count({ counted = 0, needed, repeat, action }): void {
+      const count = text("status.count").replace("{1}", String(counted + 1)).replace("{2}", String(needed));
+      element("#lead").textContent = needed && action !== "colours" ? count : text("status.in_oval");
+      if (!repeat || stage.box.dataset.instruction !== "centre") return;
+      stage.hint(text(`status.repeat_${repeat}`), "rotate", "warn");
+      stage.say(text(`status.repeat_${repeat}`));
+    },
+    respond(feedback): void {
+      if (!feedback || feedback === shown) return;
+      stage.box.dataset.feedback = shown = feedback;
+      stage.hint(text(`status.${feedback}`), feedback === "done" ? "check" : "info", feedback === "done" ? "good" : "warn");
+      stage.say(text(`status.${feedback}`));
+      if (feedback === "done") chime();
+    },
     instruct(instruction: Instruction): void {
       if (stage.box.dataset.instruction === instruction) return;
       const [words, icon] = [text(`instruction.${instruction}`), icons[instruction]];
       stage.box.dataset.instruction = instruction;
       element("#title").textContent = words;
-      stage.hint(icon ? text("status.slowly") : "", icon);
+      if (instruction !== "centre" || shown !== "done") stage.hint(icon ? text("status.slowly") : "", icon);
+      stage.box.dataset.feedback = shown = "";
       stage.say(words);
     },
     advise: (advice) => (advice ? stage.advise(advice) : stage.hint("")),
@@ -25,6 +59,7 @@ function newView(stage: Stage, noFlash: boolean): ChallengeView {
       const hadFocus = flash.contains(document.activeElement);
       flash.hidden = noFlash || colour === null;
       flash.style.backgroundColor = flash.hidden ? "" : (colour ?? "");
+      if (canvas && colour) Object.assign(canvas, { fillStyle: colour }).fillRect(0, 0, 1, 1);
       if (wasHidden && !flash.hidden) element("#stop").focus({ preventScroll: true });
       else if (hadFocus && flash.hidden) element("#title").focus({ preventScroll: true });
     },
@@ -54,9 +89,13 @@ export function runChallengeStep(): void {
   };
   const stage = new Stage("face", (isLive) => (isLive ? stage.enter("intro") : stop(stage.camera.hasFrozen ? "frozen" : "interrupted")));
 
+  const { worker, mesh } = stage.box.dataset;
+  const head = worker && mesh && stage.detector ? new Head(worker, mesh, stage.detector) : undefined;
+  let chime: (() => void) | undefined;
+
   const run = async (): Promise<void> => {
     const { signal } = (running = new AbortController());
-    const view = newView(stage, noFlash.checked);
+    const view = newView(stage, noFlash.checked, (chime ??= newChime()));
     signal.addEventListener("abort", () => view.paint(null));
     showProblem(null);
     stage.enter("running");
@@ -64,7 +103,7 @@ export function runChallengeStep(): void {
     lead.textContent = text("status.in_oval");
     element(".heading").classList.add("steady");
     element(".heading").scrollIntoView({ block: "nearest" }); // on a small screen the button is far below
-    const options = { url: begin.dataset.url ?? "", noFlash: noFlash.checked, detector: stage.detector, view, signal };
+    const options = { url: begin.dataset.url ?? "", noFlash: noFlash.checked, detector: stage.detector, head, view, signal };
     const outcome = await runChallenge(stage.camera, options).catch(() => null);
     if (signal.aborted) return;
     if (outcome === "finished" || outcome === "refused") advance();
@@ -75,7 +114,7 @@ export function runChallengeStep(): void {
   noFlash.checked = recall("no-flash") ?? matchMedia("(prefers-reduced-motion: reduce)").matches;
   noFlash.addEventListener("change", () => remember("no-flash", noFlash.checked));
   begin.addEventListener("click", () => stage.phase === "intro" && run());
-  element("#cannot").addEventListener("click", () => stop("cannot"));
+  element("#cannot").addEventListener("click", () => stop(document.querySelector("#skip") ? "cannot" : "cannot_skip"));
   element("#flash").addEventListener("click", stopColours); // anywhere, because the customer may have closed their eyes
   addEventListener("keydown", (event) => event.key === "Escape" && (element("#flash").hidden ? stop(null) : stopColours()));
   stage.start();

@@ -1,4 +1,4 @@
-// Reads the parts of an ONNX file that the face detector uses. The numbers are the fields of onnx.proto.
+// Reads the parts of an ONNX file that the face detector and the face mesh use. The numbers are the fields of onnx.proto.
 
 /** A tensor. Integers, which the detector uses only for shapes, are held as floats too. */
 export interface Tensor {
@@ -12,6 +12,8 @@ export interface Operation {
   output: string;
   /** The attributes that are an integer or a list of integers. */
   ints: Record<string, number[]>;
+  /** Whether auto_pad keeps the size. */
+  isSame?: boolean;
   /** The tensor of a Constant. */
   value?: Tensor;
 }
@@ -88,6 +90,7 @@ function readOperation(m: Message): Operation {
   for (const attribute of m.messages(5)) {
     const [tensor] = attribute.messages(5);
     if (tensor) operation.value = readTensor(tensor);
+    else if (attribute.strings(4)[0] === "SAME_UPPER") operation.isSame = true;
     else operation.ints[attribute.strings(1)[0]] = [...attribute.ints(3), ...attribute.ints(8)];
   }
   return operation;

@@ -27,25 +27,25 @@ export function showProblem(problem: string | null): void {
   if (problem) element("#problem").scrollIntoView({ block: "nearest" });
 }
 
-/** Loads whatever the server says comes next. */
+/** Loads whatever the server says comes next. While the device is offline it waits, or the browser would show an error of its own. */
 export function advance(query = ""): void {
-  location.replace(pageURL + query);
+  if (element("#offline").hidden) location.replace(pageURL + query);
+  else addEventListener("online", () => location.replace(pageURL + query), { once: true });
 }
 
 /** Returns a choice made earlier in this tab. Storage can be blocked, which only loses the choice. */
-export function recall(key: string): boolean | null {
+export function recall<T = boolean>(key: string): T | null {
   try {
-    const value = sessionStorage.getItem(key);
-    return value === null ? null : value === "true";
+    return JSON.parse(sessionStorage.getItem(key) ?? "null");
   } catch {
     return null;
   }
 }
 
 /** Keeps a choice for the next pages in this tab. */
-export function remember(key: string, value: boolean): void {
+export function remember(key: string, value: boolean | string): void {
   try {
-    sessionStorage.setItem(key, String(value));
+    sessionStorage.setItem(key, JSON.stringify(value));
   } catch {
     // See recall.
   }

@@ -5,7 +5,7 @@ import { guide } from "./guidance";
 import { advance, element, showProblem, state, text } from "./page";
 import { newCanvas, toGrey } from "./pixels";
 import { Stage } from "./stage";
-import { compress, upload } from "./upload";
+import { compress, rectify, upload } from "./upload";
 import { sleep } from "./wait";
 
 /** A scan of a whole A4 page at 300 dpi keeps its size, because the document fills only a part of it. */
@@ -32,7 +32,8 @@ function relabeller(button: HTMLElement): (isOther: boolean) => void {
 /** Runs a photo step. */
 export function runPhotoStep(): void {
   const subject = state === "selfie" ? "face" : "document";
-  const input = element<HTMLInputElement>("#picture");
+  const input = document.querySelector<HTMLInputElement>("#picture"); // a bank may allow only the camera
+  const form = element<HTMLFormElement>("#upload");
   const preview = element<HTMLImageElement>("#preview");
   const [relabelUse, relabelRetake] = [relabeller(element("#use")), relabeller(element("#retake"))];
   let picture: Blob | undefined;
@@ -68,6 +69,7 @@ export function runPhotoStep(): void {
     stage.enter("preview");
     element("#file bdi").textContent = name;
     URL.revokeObjectURL(preview.src);
+    delete preview.dataset.isRectified;
     preview.src = URL.createObjectURL(taken);
     stage.hint(text(`status.check_${subject}`));
     stage.say(text(`status.check_${subject}`));
@@ -77,8 +79,7 @@ export function runPhotoStep(): void {
     showProblem(null);
     stage.enter("sending");
     stage.hint(text("status.sending"), "upload");
-    const url = element<HTMLFormElement>("#upload").action;
-    const result = await upload(url, await compress(taken, maxSide[subject]), signal, () => stage.hint(text("status.retrying"), "rotate", "warn"));
+    const result = await upload(form.action, await compress(taken, maxSide[subject]), signal, () => stage.hint(text("status.retrying"), "rotate", "warn"));
     if (result === "next") return advance();
     if (result === "no_tries") return advance("?show=staff");
     if (result === "stale") return advance("?show=stale");
@@ -96,14 +97,22 @@ export function runPhotoStep(): void {
     if (stage.phase === "preview") stage.hint("");
   });
   preview.addEventListener("load", () => {
-    if (subject !== "document" || stage.phase !== "preview" || !(picture instanceof File) || !looksBlurred(preview)) return;
+    if (subject !== "document" || stage.phase !== "preview" || "isRectified" in preview.dataset) return;
+    run(async (signal) => {
+      const page = await rectify(form.dataset.preview, preview, signal);
+      if (!page || signal.aborted) return;
+      URL.revokeObjectURL(preview.src);
+      preview.dataset.isRectified = "";
+      preview.src = URL.createObjectURL(page);
+    });
+    if (!(picture instanceof File) || !looksBlurred(preview)) return;
     stage.hint(text("status.blurred"), "warning", "warn");
     stage.say(text("status.blurred"));
   });
   element("#shutter").addEventListener("click", () => stage.phase === "live" && run(async () => show(await stage.camera.photograph())));
   element("#use").addEventListener("click", () => {
     const taken = picture;
-    if (!taken) element("#choose").click();
+    if (!taken) element(input ? "#choose" : "#retake").click();
     else if (stage.phase === "preview") run((signal) => send(taken, signal));
   });
   element("#retake").addEventListener("click", () => {
@@ -111,11 +120,12 @@ export function runPhotoStep(): void {
     needsRest = true;
     stage.start();
   });
-  element("#choose").addEventListener("click", () => {
+  document.querySelector("#choose")?.addEventListener("click", () => {
+    if (!input) return;
     input.value = ""; // so that the same file can be chosen again
     input.click();
   });
-  input.addEventListener("change", () => {
+  input?.addEventListener("change", () => {
     const file = input.files?.[0];
     if (!file) return;
     showProblem(null);

@@ -40,6 +40,12 @@ export class Stage {
     if (worker && model) this.detector = new Detector(worker, model);
     element("#restart").addEventListener("click", () => this.start());
     element("#other-camera").addEventListener("click", () => this.camera.switchDevice());
+    const torch = element("#torch");
+    torch.addEventListener("click", () => {
+      const isOn = torch.getAttribute("aria-pressed") !== "true";
+      torch.setAttribute("aria-pressed", String(isOn));
+      this.camera.light(isOn);
+    });
     addEventListener("pagehide", () => this.camera.stop());
   }
 
@@ -62,7 +68,7 @@ export class Stage {
     this.hint("");
   }
 
-  /** Shows one line over the picture, or none. */
+  /** Shows one line below the picture, or none. */
   hint(words: string, icon = "info", tone: Tone = "info"): void {
     element("#hint span").textContent = words;
     element("#hint use").setAttribute("href", `#i-${icon}`);
@@ -81,6 +87,8 @@ export class Stage {
     this.box.dataset.camera = state;
     element("video").classList.toggle("mirrored", this.camera.isMirrored);
     element("#other-camera").hidden = !this.camera.hasOthers;
+    element("#torch").hidden = !this.camera.hasTorch;
+    element("#torch").setAttribute("aria-pressed", "false");
     this.onLive(state === "live");
     if (state === "starting" || state === "paused") {
       this.enter("starting");

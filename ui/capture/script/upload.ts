@@ -1,5 +1,6 @@
 // Prepares a picture and sends it, also over a bad connection.
 
+import { newCanvas, toJPEG } from "./pixels";
 import { sleep, within } from "./wait";
 
 /** A smaller file is sent as it is, because every encoding loses detail. */
@@ -34,6 +35,17 @@ export async function compress(file: Blob, maxSide: number): Promise<Blob> {
     URL.revokeObjectURL(image.src);
     canvas.width = canvas.height = 0;
   }
+}
+
+/** Returns the document in a loaded image as the server rectifies it, or nothing if it cannot. The server keeps neither. */
+export async function rectify(url: string | undefined, image: HTMLImageElement, signal: AbortSignal): Promise<Blob | undefined> {
+  if (!url) return undefined;
+  const scale = Math.min(1, 1600 / Math.max(image.naturalWidth, image.naturalHeight));
+  const context = newCanvas(Math.ceil(scale * image.naturalWidth), Math.ceil(scale * image.naturalHeight));
+  context.imageSmoothingQuality = "medium";
+  context.drawImage(image, 0, 0, context.canvas.width, context.canvas.height);
+  const response = await fetch(url, { method: "POST", body: toJPEG(context.canvas, 400 << 10), headers: { Accept: "application/json" }, signal });
+  return response.status === 200 ? response.blob() : undefined;
 }
 
 /** How an upload ended: the server knows what comes next, the step was over, no try is left, or there is a problem to show. */

@@ -4,13 +4,16 @@ import { advance, element, pageURL, state } from "./page";
 
 const endings = ["expired", "used", "moved", "cancelled", "no_cookie", "done"];
 const warningSeconds = 120;
+/** The state of the device to which the customer has moved from this one, if any. */
+const follows = document.body.dataset.follows ?? "";
+const origins = document.body.dataset.origins ?? "";
 
 /** Loads the session's state if it is no longer the one shown. It ignores failures, because it runs again. */
 async function check(): Promise<void> {
   try {
     const response = await fetch(pageURL + location.search, { headers: { Accept: "text/html" }, cache: "no-store" });
-    const current = /<body data-state="(\w+)"/.exec(await response.text())?.[1];
-    if (!current || current === state || current === "unavailable") return;
+    const [, current, followed] = /<body data-state="(\w+)"[^>]* data-follows="(\w*)"/.exec(await response.text()) ?? [];
+    if (!current || (current === state && followed === follows) || current === "unavailable") return;
     if (state !== "device" || endings.includes(current)) advance();
   } catch {
     // Offline.
@@ -21,7 +24,7 @@ async function check(): Promise<void> {
 function poll(milliseconds: number): void {
   setTimeout(async () => {
     if (!document.hidden) await check();
-    poll(Math.min(milliseconds * 1.3, 10_000));
+    poll(Math.min(milliseconds * 1.3, follows ? 2000 : 10_000));
   }, milliseconds);
 }
 
@@ -71,9 +74,21 @@ function watchExpiry(form: HTMLFormElement): void {
   schedule(Number(form.dataset.seconds));
 }
 
+/** Tells a bank's page that embeds this one how far the customer has come. No state reveals a decision. */
+function report(): void {
+  if (parent === window) return;
+  const step = state === "moved" && follows ? follows : state;
+  // A message to an origin that is not the parent's is dropped.
+  for (const origin of origins.split(" ").filter(Boolean)) parent.postMessage({ gatehouse: "step", step, onOtherDevice: follows !== "" }, origin);
+}
+
 /** Starts everything in this file that the state needs. */
 export function watch(): void {
   watchConnection();
+  report();
+  const back = document.querySelector<HTMLAnchorElement>("#return");
+  if (follows && back && parent === window) return location.replace(back.href); // the customer has already been thanked on the other device
+  if (follows && state === "moved") return poll(1000);
   // A page from the back-forward cache has lost its camera, and may be steps behind.
   addEventListener("pageshow", (event) => event.persisted && location.reload());
   if (state === "start" || (endings.includes(state) && state !== "done")) return;

@@ -1,5 +1,5 @@
-// The Worker that finds faces, so that the page never stalls. Its first message is the model's URL, and every later one
-// a picture. It answers each with a list of faces, or with null if it has failed.
+// The Worker that runs a model, so that the page never stalls. Its first message is the model's URL, and every later one
+// a picture. It answers each with the detector's faces or the mesh's values, or with null if it has failed.
 import { execute } from "./executor";
 import { readGraph, type Graph } from "./onnx";
 import type { Rect } from "./pixels";
@@ -38,6 +38,14 @@ function detect(graph: Graph, { width, height, data: rgba }: ImageData): Rect[] 
   return faces.sort((a, b) => b.width * b.height - a.width * a.height);
 }
 
+/** Returns x, y and z of each point of the mesh in a square picture, and then the logit that it shows a face. */
+function fitMesh(graph: Graph, { width, data: rgba }: ImageData): number[] {
+  const data = new Float32Array(3 * width * width);
+  for (let i = 0; i < data.length; i++) data[i] = rgba[i + Math.floor(i / 3)] / 255;
+  const [points, presence] = execute(graph, { dims: [1, width, width, 3], data }, ["conv2d_21", "conv2d_31"]);
+  return [...points.data, presence.data[0]];
+}
+
 async function load(url: string): Promise<Graph> {
   const response = await fetch(url);
   if (!response.ok) throw new Error(`the model: status ${response.status}`);
@@ -49,9 +57,10 @@ let graph: Graph;
 self.onmessage = async ({ data }: MessageEvent<string | ImageData>): Promise<void> => {
   try {
     if (typeof data === "string") graph = await load(data);
-    self.postMessage(typeof data === "string" ? [] : detect(graph, data));
+    const run = graph.operations.some((o) => o.output === "scores") ? detect : fitMesh;
+    self.postMessage(typeof data === "string" ? [] : run(graph, data));
   } catch (error) {
-    console.warn("The face detector has failed:", error);
+    console.warn("The model has failed:", error);
     self.postMessage(null);
   }
 };

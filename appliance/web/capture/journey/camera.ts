@@ -60,7 +60,8 @@ async function decode(isWanted: (name: string) => boolean): Promise<Record<strin
 
 /** Returns the colour that fills the screen, if any. */
 function screenColour(): number[] | undefined {
-  return document.querySelector<HTMLElement>("[data-flash]")?.style.backgroundColor.match(/\d+/g)?.map(Number);
+  const pixel = document.querySelector<HTMLCanvasElement>("[data-flash]:not([hidden]) canvas")?.getContext("2d")?.getImageData(0, 0, 1, 1);
+  return pixel && [...pixel.data.subarray(0, 3)];
 }
 
 /** Returns a function that names the customer's picture at this moment. */

@@ -311,7 +311,7 @@ func readLine(file, what string) (string, error) {
 
 func runSessionCreate(ctx context.Context, c *cli.Call, s *sessionFlags, l *linkFlags) error {
 	if !s.capture && *l != (linkFlags{}) {
-		return fmt.Errorf("%w: --expires-in and --qr require --capture", cli.ErrUsage)
+		return fmt.Errorf("%w: --return-url, --page-language, --expires-in and --qr require --capture", cli.ErrUsage)
 	}
 	request, err := s.buildRequest(time.Now())
 	if err == nil && s.capture {

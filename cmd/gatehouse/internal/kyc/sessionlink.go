@@ -79,23 +79,34 @@ Example:
 
 // linkFlags holds the flags that describe a capture link.
 type linkFlags struct {
-	life time.Duration
-	qr   bool
+	life                time.Duration
+	qr                  bool
+	returnURL, language string
 }
 
 func (l *linkFlags) define(fs *flag.FlagSet) {
 	fs.DurationVar(&l.life, "expires-in", 0, "the customer must start within this `DURATION`, from 1m to 24h (default 15m)")
+	fs.StringVar(&l.returnURL, "return-url", "", "lead the customer to this `URL` at the end; the setting capture.return_urls must allow it")
+	fs.StringVar(&l.language, "page-language", "", "show the page in the language with this `CODE`, such as de")
 	fs.BoolVar(&l.qr, "qr", false, "show the link's QR code even if the output is not a terminal")
 }
 
 func (l *linkFlags) buildRequest() (*api.CaptureRequest, error) {
+	r := &api.CaptureRequest{}
+	if l.returnURL != "" {
+		r.ReturnUrl = &l.returnURL
+	}
+	if l.language != "" {
+		r.Language = &l.language
+	}
 	if l.life == 0 {
-		return &api.CaptureRequest{}, nil
+		return r, nil
 	}
 	if l.life < capture.MinLife || l.life > capture.MaxLife {
 		return nil, fmt.Errorf("%w: --expires-in must be 1m to 24h, not %s", cli.ErrUsage, l.life)
 	}
-	return &api.CaptureRequest{ExpiresIn: new(int(l.life.Seconds()))}, nil
+	r.ExpiresIn = new(int(l.life.Seconds()))
+	return r, nil
 }
 
 func (l *linkFlags) describe(c *cli.Call, link *api.CaptureLink) string {
