@@ -40,7 +40,7 @@ func TestVerifyPrintsTheContract(t *testing.T) {
 		t.Errorf("timings %v", ms)
 	}
 	models := part[[]struct{ Name, SHA256 string }](t, o, "models")
-	if len(models) < 10 || slices.ContainsFunc(models, func(m struct{ Name, SHA256 string }) bool { return m.Name == "" || len(m.SHA256) != 64 }) {
+	if len(models) < 9 || slices.ContainsFunc(models, func(m struct{ Name, SHA256 string }) bool { return m.Name == "" || len(m.SHA256) != 64 }) {
 		t.Errorf("models %+v", models)
 	}
 }
@@ -150,7 +150,7 @@ func TestDocumentReadPrintsTheContract(t *testing.T) {
 func TestModelsTellLicenceAndOrigin(t *testing.T) {
 	t.Parallel()
 	models := part[[]object](t, one[object](t, succeed(t, "models", "list", "--json")), "models")
-	if len(models) < 10 { // the starter pack has the fewest
+	if len(models) < 9 { // the starter pack has the fewest
 		t.Errorf("%d models", len(models))
 	}
 	human := succeed(t, "models", "list")

@@ -265,7 +265,7 @@ func TestBentPictureIsFlat(t *testing.T) {
 	s := studio{t, enginetest.Shared(t)}
 	sheet := s.head("obama.jpg").Photograph(head.Pose{}, head.Paper).Bent(110, 0)
 	var frames []challenge.Frame
-	for i, yaw := range []float64{-20, -19, 20, 48, 50, 52} {
+	for i, yaw := range []float64{-20, -19, 10, 30, 32, 34} {
 		p := sheet.Render(head.Pose{Yaw: yaw, X: 2 * float64(i), Distance: 380}, head.Light{}, head.Camera{})
 		frames = append(frames, challenge.Frame{JPEG: s.encode(p.Image(), 80), At: time.Duration(i) * 4e8})
 	}

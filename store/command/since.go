@@ -181,7 +181,6 @@ var addedInVersion = addActionVersions(map[any]uint32{
 	"Judgement.second":             6,
 	"Policy.second_for_exact_hits": 6,
 	"BeginImport.pack":             6,
-	"TenantImport.pack":            6,
 	"Ticket.journey":               6,
 	"Ticket.follower":              6,
 	"IssueLink.journey":            6,

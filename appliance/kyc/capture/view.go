@@ -113,7 +113,8 @@ func Pictures(row *command.Session) (all []Picture) {
 		e := state.EvidenceIn(row, slot)
 		done := e != nil && e.Refused == ""
 		if slot == state.SlotBack && e == nil {
-			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0 || state.EvidenceIn(row, state.SlotFront).GetOneSided())
+			front := state.EvidenceIn(row, state.SlotFront)
+			done = row.BackMissing == "" && (row.Ticket.GetNoBack() || row.SubmittedNs != 0 || front.GetOneSided() && front.Refused == "")
 		}
 		left := max(0, int(state.MaxTries(slot))-int(e.GetTries()))
 		if state.IsKeptForReviewer(row, slot) {

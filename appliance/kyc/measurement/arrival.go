@@ -43,6 +43,10 @@ func (v *Verifier) CheckDocument(ctx context.Context, in Evidence, side Input) (
 			a.Retake = cmp.Or(a.Retake, reason.Code)
 		}
 	}
+	// Without its back, a card passes for one that has no MRZ, so no rule asks for the back again.
+	if back := w.reading.pages[len(w.reading.pages)-1]; side == DocumentBack && mayHaveMRZOnBack(d) && back.Outline == nil && len(back.Text) == 0 {
+		a.Retake = cmp.Or(a.Retake, "document.unread")
+	}
 	return a, err
 }
 
@@ -69,6 +73,9 @@ func (v *Verifier) Rectify(ctx context.Context, data []byte, width int) (*pictur
 		return nil, err
 	}
 	d, err := v.engine.Documents.Read(ctx, p, document.Options{Today: v.now()})
+	if err == nil && d.MRZ == nil { // only its print tells a card's front from other rectangles
+		d, err = v.Read(ctx, p)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package measurement_test
 
 import (
+	"bytes"
 	"testing"
 
 	"gatehouse/appliance/kyc/measurement"
@@ -13,6 +14,8 @@ func TestDocumentOnArrival(t *testing.T) {
 	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
 	front, back := sides(t, draw(t, mrz.TD1, 7, nil))
 	page, blank := passport(t).jpeg, jpeg(t, picture.New(800, 600))
+	white := picture.New(800, 600)
+	copy(white.Pix, bytes.Repeat([]byte{255}, len(white.Pix)))
 	for _, c := range []struct {
 		name             string
 		front, back      []byte
@@ -25,6 +28,7 @@ func TestDocumentOnArrival(t *testing.T) {
 		{"a card's back first", back, nil, false, false},
 		{"both sides", front, back, false, false},
 		{"a blank back", front, blank, true, false},
+		{"a white back", front, jpeg(t, white), true, false},
 	} {
 		side := measurement.DocumentFront
 		if c.back != nil {

@@ -61,7 +61,8 @@ func (c *Capture) checkSites(d *strictyaml.Document) {
 	for i, origin := range c.EmbedOrigins {
 		if !originPattern.MatchString(origin) || strings.HasSuffix(origin, ":443") {
 			d.AddMistake(fmt.Sprintf("capture/embed_origins/%d", i),
-				"an origin is written as https://www.bank.example: in lower case, and without a path, a final slash, a wildcard or :443")
+				"an origin is written as https://www.bank.example: in lower case, and without a path, a final slash, a wildcard or :443; "+
+					"http:// is allowed only for localhost")
 		}
 	}
 }

@@ -2,6 +2,7 @@ package capture_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/pem"
 	"fmt"
 	"image"
@@ -56,6 +57,7 @@ func TestDesktopFollowsThePhoneAndReturns(t *testing.T) {
 	find(t, desktop.Do(t, "GET", l.url, nil, "Accept-Language: fr"), `<html lang="(de)"`)
 	l.started(t, desktop)
 	l.url = find(t, desktop.Do(t, "POST", l.path()+"/move", nil), `id="link" value="([^"]+)"`)
+	find(t, newBrowser(t, n).Do(t, "GET", l.url, nil), `<html lang="(en)"`) // as chosen on the desktop
 	phone := l.atChallenge(t)
 	find(t, wantPage(t, desktop.Do(t, "GET", l.path(), nil), 410, "moved"), `data-follows="(ready)"`)
 	l.passAndSubmit(t, phone)
@@ -126,8 +128,13 @@ func TestDocumentIsCheckedOnArrival(t *testing.T) {
 	n := appliancetest.Start(t) // whose workers are free
 	l := linkOf(t, n, n.Home.Key(t, access.Operator))
 	app, passport := l.consented(t), appliancetest.Evidence(t).Document
-	var blank bytes.Buffer
-	if err := specimen.WriteJPEG(&blank, specimen.AddNoise(picture.New(800, 600), 10), 80); err != nil {
+	scan, err := picture.Decode(t.Context(), passport, picture.DefaultLimits())
+	if err != nil {
+		t.Fatal(err)
+	}
+	var blank, onTable bytes.Buffer
+	if err := cmp.Or(specimen.WriteJPEG(&blank, specimen.AddNoise(picture.New(800, 600), 10), 80),
+		specimen.WriteJPEG(&onTable, scan.Extract(scan.Width+400, scan.Height+600, picture.Affine(1, 0, -200, 0, 1, -300), picture.Black), 80)); err != nil {
 		t.Fatal(err)
 	}
 	a := app.Do(t, "PUT", l.path()+"/evidence/document_front", jpeg(blank.Bytes()))
@@ -135,7 +142,7 @@ func TestDocumentIsCheckedOnArrival(t *testing.T) {
 		t.Errorf("a blank picture gets no advice: %s", a.Body)
 	}
 	app.Do(t, "POST", l.path()+"/preview", jpeg([]byte("text"))).Want(t, 204)
-	page, _, err := image.DecodeConfig(bytes.NewReader(app.Do(t, "POST", l.path()+"/preview", jpeg(passport)).Want(t, 200).Body))
+	page, _, err := image.DecodeConfig(bytes.NewReader(app.Do(t, "POST", l.path()+"/preview", jpeg(onTable.Bytes())).Want(t, 200).Body))
 	if ratio := float64(page.Width) / float64(page.Height); err != nil || ratio < 1.35 || ratio > 1.45 {
 		t.Errorf("the preview is %+v, %v", page, err)
 	}
@@ -229,6 +236,6 @@ func TestExampleSite(t *testing.T) {
 	l.passAndSubmit(t, l.atChallenge(t))
 	var session, outcome, surname string
 	if _, err := fmt.Fscanln(out, &session, &outcome, &surname); err != nil || session != l.session || outcome != "approved" || surname == "None" {
-		t.Errorf("the site has learnt %s %s %s, %v", session, outcome, surname, err)
+		t.Errorf("the site has got %s %s %s, %v", session, outcome, surname, err)
 	}
 }

@@ -71,6 +71,9 @@ func (v *visit) move() error {
 		return err
 	}
 	address := v.Tickets.URL(link, "https://"+v.r.Host)
+	if !v.wantsJSON() {
+		address += "?lang=" + v.language()
+	}
 	code, err := tickets.QRCode(address)
 	if err != nil {
 		return err

@@ -43,7 +43,7 @@ func missingPresence(s *command.Session) string {
 	case s.Ticket == nil || !state.NeedsSelfie(s.Kind) || c.GetPassed():
 		return ""
 	case c.GetFailures() > 0:
-		return "The customer used a capture link, and failed the video challenge."
+		return "The customer used a capture link, and did not pass the video challenge."
 	case c.GetDraws() > 0:
 		return "The customer used a capture link. The video challenge was started, but no try counted."
 	case s.Ticket.Holder == "":

@@ -84,7 +84,7 @@ func TestConsoleShowsPresence(t *testing.T) {
 	at = "/console/cases/" + branch.Do(t, "GET", "/v1/sessions/"+id+"?wait=30s", nil).Text(t, "case")
 	p.post(t, at+"/claim", nil).want(t, 303)
 	p.get(t, at).want(t, 200).has(t, "A movement was not the one asked for.", "Steps: ", "declined flashing colours", "facing the camera",
-		"Tries: 1 judged", "Try 1, step 4", "Capture link from", "used a capture link, and failed the video challenge",
+		"Tries: 1 judged", "Try 1, step 4", "Capture link from", "used a capture link, and did not pass the video challenge",
 		"presence from staff", "/pictures/liveness_frame_5")
 }
 

@@ -3,7 +3,7 @@
 export interface Options {
   /** The session's capture link. */
   url: string;
-  /** The element that gets the frame. The frame fills it, and is at least 640 pixels high. */
+  /** The element that gets the frame. The frame fills it, and is at least 560 pixels high. */
   container: Element;
   /** The frame's name for screen readers. */
   title?: string;
@@ -16,7 +16,7 @@ export interface Options {
 /** Shows the capture page in a frame. The page's origin must be in the setting capture.embed_origins. */
 export function open({ url, container, title = "Identity check", onStep, onComplete }: Options): { close(): void } {
   const frame = Object.assign(document.createElement("iframe"), { src: url, title, allow: "camera; autoplay; clipboard-write" });
-  Object.assign(frame.style, { display: "block", width: "100%", height: "100%", minHeight: "640px", border: "0" });
+  Object.assign(frame.style, { display: "block", width: "100%", height: "100%", minHeight: "560px", border: "0" });
   const { origin } = new URL(url);
   let last = "";
   const listen = ({ source, origin: sender, data }: MessageEvent): void => {

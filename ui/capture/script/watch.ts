@@ -78,8 +78,8 @@ function watchExpiry(form: HTMLFormElement): void {
 function report(): void {
   if (parent === window) return;
   const step = state === "moved" && follows ? follows : state;
-  // A message to an origin that is not the parent's is dropped.
-  for (const origin of origins.split(" ").filter(Boolean)) parent.postMessage({ gatehouse: "step", step, onOtherDevice: follows !== "" }, origin);
+  const known = location.ancestorOrigins?.[0]; // without it, the browser drops the messages to the other origins
+  for (const origin of origins.split(" ").filter((o) => o && o === (known ?? o))) parent.postMessage({ gatehouse: "step", step, onOtherDevice: follows !== "" }, origin);
 }
 
 /** Starts everything in this file that the state needs. */

@@ -9,21 +9,16 @@ import (
 	"testing"
 
 	"gatehouse/engine/enginetest"
+	"gatehouse/engine/face"
 	"gatehouse/engine/pack"
+	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen/head"
 	"gatehouse/store/testtier"
 	"gatehouse/ui/browser"
 )
 
-// The Worker's own executor finds the face where ONNX Runtime does, and reports a damaged model instead of hanging.
-func TestDetectorAgreesWithTheServer(t *testing.T) {
-	testtier.Full(t)
-	models := enginetest.Pack(t)
-	m, err := models.FindOne(pack.FaceDetect)
-	if err != nil {
-		t.Fatal(err)
-	}
-	model := models.Bytes(m)
+// startWorker opens a page with the Worker, on a server that has a model whole and cut short. It returns the server's origin.
+func startWorker(t *testing.T, model []byte) (*tab, string) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/worker.js":
@@ -36,16 +31,35 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 			fmt.Fprint(w, "<!doctype html><title>Not a model</title>")
 		}
 	}))
-	defer server.Close()
+	t.Cleanup(server.Close)
 	b := startBrowser(t, browser.Chromium, server.Certificate())
 	b.goTo(server.URL)
 	ask[any](b, `void (window.worker = new Worker("/worker.js"))`)
-	type box struct{ X, Y, Width, Height float64 }
-	post := func(message string) *[]box {
-		return ask[*[]box](b, `new Promise((resolve) => { worker.onmessage = (e) => resolve(e.data); worker.postMessage(`+message+`) })`)
+	return b, server.URL
+}
+
+func post[T any](b *tab, message string) T {
+	return ask[T](b, `new Promise((resolve) => { worker.onmessage = (e) => resolve(e.data); worker.postMessage(`+message+`) })`)
+}
+
+// imageData returns an expression for a picture.
+func imageData(p *picture.Picture) string {
+	return fmt.Sprintf(`((rgb) => new ImageData(Uint8ClampedArray.from({length: rgb.length / 3 * 4}, (_, i) => rgb.charCodeAt(i - (i >> 2))), %d))(atob(%q))`,
+		p.Width, base64.StdEncoding.EncodeToString(p.Pix))
+}
+
+// The Worker's own executor finds the face where ONNX Runtime does, and reports a damaged model instead of hanging.
+func TestDetectorAgreesWithTheServer(t *testing.T) {
+	testtier.Full(t)
+	models := enginetest.Pack(t)
+	m, err := models.FindOne(pack.FaceDetect)
+	if err != nil {
+		t.Fatal(err)
 	}
+	b, origin := startWorker(t, models.Bytes(m))
+	type box struct{ X, Y, Width, Height float64 }
 	for path, loads := range map[string]bool{"/cut": false, "/other": false, "/model": true} {
-		if got := post(fmt.Sprintf("%q", server.URL+path)) != nil; got != loads {
+		if got := post[*[]box](b, fmt.Sprintf("%q", origin+path)) != nil; got != loads {
 			t.Fatalf("%s loads: %v", path, got)
 		}
 	}
@@ -58,9 +72,7 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 		if err != nil || len(want) != 1 {
 			t.Fatalf("picture %d: the server finds %d faces: %v", i, len(want), err)
 		}
-		got := post(fmt.Sprintf(`((rgb) => new ImageData(
-			Uint8ClampedArray.from({length: rgb.length / 3 * 4}, (_, i) => rgb.charCodeAt(i - (i >> 2))), %d))(atob(%q))`,
-			p.Width, base64.StdEncoding.EncodeToString(p.Pix)))
+		got := post[*[]box](b, imageData(p))
 		if got == nil || len(*got) != 1 {
 			t.Fatalf("picture %d: the Worker finds %v", i, got)
 		}
@@ -68,5 +80,30 @@ func TestDetectorAgreesWithTheServer(t *testing.T) {
 		if off := max(math.Abs(g.X*width-w.X), math.Abs(g.Y*240-w.Y), math.Abs(g.Width*width-w.W), math.Abs(g.Height*240-w.H)); off > 0.05 {
 			t.Errorf("picture %d: the Worker's box %v is %.3f pixels off the server's %v", i, g, off, w)
 		}
+	}
+}
+
+// The Worker's mesh shows the turn that the server measures, so that the page's "done" holds there too.
+func TestMeshAgreesWithTheServer(t *testing.T) {
+	testtier.Full(t)
+	m, err := enginetest.Pack(t).FindOne(pack.FaceMesh)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, origin := startWorker(t, enginetest.Pack(t).Bytes(m))
+	post[[]float64](b, fmt.Sprintf("%q", origin+"/model"))
+	p := newHead(t).Render(head.Pose{Yaw: 20, Distance: 400}, head.Light{}, head.Camera{Width: 192, Height: 192, Focal: 280})
+	want, _, err := enginetest.Cached(t).Faces.DetectInFrame(t.Context(), p)
+	values := post[[]float64](b, imageData(p))
+	if err != nil || len(values) != 3*face.MeshPoints+1 {
+		t.Fatal(len(values), err)
+	}
+	var got face.Mesh
+	for i := range got.Points {
+		got.Points[i] = [3]float64(values[3*i:])
+	}
+	yaw, pitch, _ := got.Angles()
+	if wantYaw, wantPitch, _ := want.Mesh().Angles(); math.Hypot(yaw-wantYaw, pitch-wantPitch) > 3 || yaw < 10 {
+		t.Errorf("the Worker sees %.1f° and %.1f°, the server %.1f° and %.1f°", yaw, pitch, wantYaw, wantPitch)
 	}
 }

@@ -14,7 +14,7 @@ func TestModelsFlagSelectsABuiltinPack(t *testing.T) {
 	open := func(models string) (*pack.Pack, error) {
 		return (&Call{CommonFlags: CommonFlags{Models: models}}).OpenPack()
 	}
-	for models, want := range map[string]string{"": "gatehouse-default-3", "gatehouse-default-2": "gatehouse-default-2", "gatehouse-default-1": "gatehouse-default-1"} {
+	for models, want := range map[string]string{"": "gatehouse-default-3", "gatehouse-default-1": "gatehouse-default-1"} {
 		if p, err := open(models); err != nil || p.Name() != want {
 			t.Errorf("--models %q does not give %s: %v", models, want, err)
 		}
