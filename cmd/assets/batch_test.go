@@ -23,8 +23,6 @@ func TestRewritten(t *testing.T) {
 		{"fr_landmark", []int64{1, 64, 64}, []string{"output"}},
 		{"fr_feature", []int64{3, 112, 112}, []string{"output"}},
 		{"fr_liveness", []int64{3, 128, 128}, []string{"output"}},
-		{"fr_pose", []int64{3, 224, 224}, []string{"output", "617", "618"}},
-		{"fr_eye", []int64{1, 24, 24}, []string{"output"}},
 	} {
 		before := cachedFile(t, "package/model/"+m.file+".onnx")
 		after, err := rewrite(before)

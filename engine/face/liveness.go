@@ -71,7 +71,7 @@ func (a *Analyser) AssessLiveness(ctx context.Context, p *picture.Picture, f *Fa
 }
 
 // With returns the result for a face that has this defect, unless the defect is "". The models take a grey picture for a print,
-// and a dog for a live person.
+// and a cat for a live person.
 func (l Liveness) With(d Defect) Liveness {
 	if d != "" {
 		l.Verdict, l.Defect = NotAssessable, d

@@ -45,7 +45,7 @@ func (v *Verifier) CheckDocument(ctx context.Context, in Evidence, side Input) (
 	}
 	// Without its back, a card passes for one that has no MRZ, so no rule asks for the back again.
 	if back := w.reading.pages[len(w.reading.pages)-1]; side == DocumentBack && mayHaveMRZOnBack(d) && back.Outline == nil && len(back.Text) == 0 {
-		a.Retake = cmp.Or(a.Retake, "document.unread")
+		a.Retake = "document.back_missing"
 	}
 	return a, err
 }

@@ -89,8 +89,8 @@ func (e *evaluation) turnHeads(ctx context.Context, all []person) error {
 			}
 		}
 	}
-	worst, smaller, accused := 0, 0, 0
-	rows := e.table("Real photographs of a brisk turn", "Groups are the data set's own labels. The goal is for the worst of the four series.")
+	worst, smaller, accused := 0, 0, 0 // worst is that of the four series
+	rows := e.table("Real photographs of a brisk turn", "Groups are the data set's own labels.")
 	for name, t := range rows {
 		if strings.HasPrefix(name, "all") {
 			worst, accused = max(worst, t.total()-t[""]), accused+t.accused()
