@@ -11,7 +11,7 @@ import (
 // Finding names a reason why a step or a try does not count. Findings are for reviewers, never for the customer.
 type Finding string
 
-// These findings say that a step could not be measured.
+// These findings only have a step repeated.
 const (
 	FaceLost       Finding = "face_lost"       // too many frames show no usable face
 	SeveralPeople  Finding = "several_people"  // a second face is about as near as the customer's
@@ -55,8 +55,8 @@ type Try struct {
 
 // Verdict is the state of a try.
 type Verdict struct {
-	// Over is true if no step follows. Findings then say why the try has not passed. Unless one of them is evidence, the try
-	// says nothing about the customer.
+	// Over is true if no step follows. Findings then say why the try has not passed. Unless one of them is evidence, they
+	// do not indicate an attack.
 	Over, Passed bool
 	Findings     []Finding
 	// Counted is the number of movements that count, and Needed how many it takes, as far as that is known.

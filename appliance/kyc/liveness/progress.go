@@ -132,7 +132,8 @@ func (p *progress) conclude(v challenge.Verdict) {
 	switch {
 	case v.Passed:
 		p.end(measurement.TryPassed)
-	case slices.ContainsFunc(v.Findings, challenge.Finding.IsEvidence):
+	case slices.ContainsFunc(v.Findings, challenge.Finding.IsEvidence),
+		slices.Equal(v.Findings, []challenge.Finding{challenge.NoMovement}): // the face was seen well each time, and stayed still
 		p.end(measurement.TryFailed, findings...)
 	default:
 		p.row.Challenge.Failures++
