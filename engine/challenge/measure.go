@@ -131,7 +131,7 @@ const (
 	latestStartMS = 700
 	// longestGapMS lets a slow phone stall for a second. A whole turn and return could hide in a longer gap.
 	longestGapMS = 1300
-	// shortestMovementMS is a quick reaction and a brisk turn, and longestStepMS lets a page wait for a customer who is slow.
+	// shortestMovementMS is a quick reaction and turn, and longestStepMS lets a page wait for a customer who is slow.
 	shortestMovementMS, longestStepMS = 600, 8000
 	// shortestShare is the part of the colours that remains if a slow phone stalls for their last second.
 	shortestShare = 0.7

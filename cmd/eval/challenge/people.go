@@ -53,7 +53,7 @@ func readPicture(ctx context.Context, path string) (*picture.Picture, error) {
 	return picture.Decode(ctx, data, picture.DefaultLimits())
 }
 
-// turnHeads measures a brisk turn that no frame catches halfway: three frames of a frontal photograph, and five of a turned one.
+// turnHeads measures a quick turn that no frame catches halfway: three frames of a frontal photograph, and five of a turned one.
 func (e *evaluation) turnHeads(ctx context.Context, all []person) error {
 	people := e.choose(all, true)
 	series := []struct {
@@ -90,7 +90,7 @@ func (e *evaluation) turnHeads(ctx context.Context, all []person) error {
 		}
 	}
 	worst, smaller, accused := 0, 0, 0 // worst is that of the four series
-	rows := e.table("Real photographs of a brisk turn", "Groups are the data set's own labels.")
+	rows := e.table("Real photographs of a quick turn", "Groups are the data set's own labels.")
 	for name, t := range rows {
 		if strings.HasPrefix(name, "all") {
 			worst, accused = max(worst, t.total()-t[""]), accused+t.accused()
