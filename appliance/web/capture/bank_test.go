@@ -1,6 +1,7 @@
 package capture_test
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/pem"
@@ -234,8 +235,8 @@ func TestExampleSite(t *testing.T) {
 	l := &link{node: n, branch: branch, url: find(t, &appliancetest.Response{Body: html}, `data-link="([^"]+)"`)}
 	l.session = "ses_" + l.ticket()[:26]
 	l.passAndSubmit(t, l.atChallenge(t))
-	var session, outcome, surname string
-	if _, err := fmt.Fscanln(out, &session, &outcome, &surname); err != nil || session != l.session || outcome != "approved" || surname == "None" {
-		t.Errorf("the site has got %s %s %s, %v", session, outcome, surname, err)
+	line, err := bufio.NewReader(out).ReadString('\n') // a surname may have several words
+	if surname, ok := strings.CutPrefix(line, l.session+" approved "); err != nil || !ok || surname == "None\n" {
+		t.Errorf("the site has got %q, %v", line, err)
 	}
 }
