@@ -23,16 +23,16 @@ import (
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/connector"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/pipeline"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/rollout"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
@@ -107,11 +107,13 @@ type Config struct {
 	Reserve uint64
 	// Attempts limits how often one face may be tried with different documents, and sets how long the faces
 	// of unapproved applicants are kept for that check.
-	Attempts pipeline.AttemptLimits
+	Attempts verification.AttemptLimits
 	// AcceptSpecimens waives the specimen check for all tenants, for demonstrations and tests.
 	AcceptSpecimens bool
 	// Demo creates or opens a demo directory, whose console has a sign-in without credentials (checkDemo).
 	Demo bool
+	// Font returns a built-in font of PDF reports by its file name.
+	Font func(name string) ([]byte, error)
 	// FontsDir is a folder with fonts for the scripts that the built-in fonts of PDF reports lack.
 	FontsDir string
 	// SBOM lists the program's components in CycloneDX format, for the evidence of an audit. It may be empty.
@@ -166,20 +168,20 @@ type Node struct {
 	wakeups     *wakeups
 	alarms      *health.AlarmLog
 	engine      *engine.Engine // has no pack; it decodes pictures and lends its runtime
-	models      *modelset.Registry
+	models      *packs.Registry
 	disk        *health.DiskMonitor
 	probe       *watch.DiskProbe
 	watchdog    *watch.Watchdog
 	uptime      *health.Probe
 	anomalies   *anomaly.Monitor
 	jobs        *jobs.Pool
-	faces       *facesearch.Manager
+	faces       *faces.Manager
 	policies    *policy.Manager
-	rollout     *rollout.Monitor
+	rollout     *models.Monitor
 	records     *records.Store
 	verifier    *measurement.Verifier
 	kyc         kyc.Services
-	pipeline    *pipeline.Pipeline
+	pipeline    *verification.Pipeline
 	screening   *screening.Service
 	segments    *auditlog.Transfer
 	auditLog    *auditlog.Service

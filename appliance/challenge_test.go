@@ -14,7 +14,7 @@ import (
 	"gatehouse/appliance"
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/engine/challenge"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/specimen/head"

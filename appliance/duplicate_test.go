@@ -16,9 +16,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/specimen"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -113,8 +113,8 @@ func TestSearchAgain(t *testing.T) {
 	first, second := waiting(t, in, home), waiting(t, in, home)
 	c := in.KYCConfig()
 	loaded := make(chan struct{}, 1)
-	beyond := facesearch.New(facesearch.Config{State: c.Store.State, Keys: c.Store.Keys, Dir: t.TempDir(), HasSpace: func(uint64) bool { return true },
-		Spaces: facesearch.SpacesOf(c.Models), Log: c.Store.Log, Rand: rand.Reader,
+	beyond := faces.NewManager(faces.ManagerConfig{State: c.Store.State, Keys: c.Store.Keys, Dir: t.TempDir(), HasSpace: func(uint64) bool { return true },
+		Spaces: faces.SpacesOf(c.Models), Log: c.Store.Log, Rand: rand.Reader,
 		Fatal: func(err error) { t.Error(err) }, Loaded: func() { loaded <- struct{}{} }})
 	beyond.Load()
 	<-loaded
@@ -260,7 +260,7 @@ func blockOne(ctx context.Context, s *records.Store, c access.Caller, owner *key
 	if err != nil {
 		return err
 	}
-	sealed, err := u.Seal(facesearch.TemplatePlace(model, b.Id), facesearch.EncodeVector(vector))
+	sealed, err := u.Seal(faces.TemplatePlace(model, b.Id), faces.EncodeVector(vector))
 	if err != nil {
 		return err
 	}

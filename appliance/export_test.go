@@ -7,9 +7,9 @@ import (
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/pipeline"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/membership"
 )
@@ -27,7 +27,7 @@ func (n *Node) KYCConfig() kyc.Config { return n.kycConfig() }
 func (n *Node) Records() *records.Store { return n.records }
 
 // Pipeline returns the node's worker.
-func (n *Node) Pipeline() *pipeline.Pipeline { return n.pipeline }
+func (n *Node) Pipeline() *verification.Pipeline { return n.pipeline }
 
 // Staff returns the node's staff service.
 func (n *Node) Staff() *staff.Service { return n.staff }

@@ -3,16 +3,16 @@ package appliance
 import (
 	"path/filepath"
 
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/ops/tenantimport"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/ops/tenantmove"
 )
 
 // openImports builds the service that imports tenants.
-func (n *Node) openImports() (*tenantimport.Service, error) {
-	return tenantimport.Open(tenantimport.Config{Proposer: n.proposer, Dir: filepath.Join(n.Data, "import"), Cluster: n.raft, State: n.state, Keys: n.seal,
-		Distributor: n.distributor, Blobs: n.replica, Tick: n.anchorLogs, Log: n.Log, Builtins: n.models.Builtins,
+func (n *Node) openImports() (*tenantmove.Importer, error) {
+	return tenantmove.OpenImporter(tenantmove.ImporterConfig{Proposer: n.proposer, Dir: filepath.Join(n.Data, "import"), Cluster: n.raft, State: n.state,
+		Keys: n.seal, Distributor: n.distributor, Blobs: n.replica, Tick: n.anchorLogs, Log: n.Log, Builtins: n.models.Builtins,
 		TemplateSpace: func() (string, error) {
-			spaces, err := facesearch.SpacesOf(n.models)()
+			spaces, err := faces.SpacesOf(n.models)()
 			if err != nil {
 				return "", err
 			}

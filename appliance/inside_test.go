@@ -19,8 +19,8 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/pipeline"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -41,7 +41,7 @@ func (f proposing) Propose(ctx context.Context, c *command.Command) (*command.An
 }
 
 // beside returns a copy of the node's services that calls before ahead of each proposal.
-func beside(in *appliance.Node, before func(*command.Command)) (kyc.Services, *pipeline.Pipeline) {
+func beside(in *appliance.Node, before func(*command.Command)) (kyc.Services, *verification.Pipeline) {
 	return proposingTo(in, func(ctx context.Context, cmd *command.Command) (*command.Answer, error) {
 		before(cmd)
 		return in.Records().Proposer.Cluster.Propose(ctx, cmd)
@@ -49,7 +49,7 @@ func beside(in *appliance.Node, before func(*command.Command)) (kyc.Services, *p
 }
 
 // proposingTo returns a copy of the node's services that sends its proposals to propose.
-func proposingTo(in *appliance.Node, propose proposing) (kyc.Services, *pipeline.Pipeline) {
+func proposingTo(in *appliance.Node, propose proposing) (kyc.Services, *verification.Pipeline) {
 	c, store, proposer := in.KYCConfig(), *in.Records(), *in.Records().Proposer
 	proposer.Cluster, store.Proposer, c.Store = propose, &proposer, &store
 	return kyc.New(c)

@@ -4,8 +4,8 @@ import (
 	"context"
 	"path/filepath"
 
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/modelset/trial"
+	"gatehouse/appliance/kyc/models/packs"
+
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/store/audit"
@@ -25,8 +25,8 @@ func (n *Node) openModels(ctx context.Context) (err error) {
 	if n.engine, err = engine.Open(c); err != nil {
 		return err
 	}
-	n.models = modelset.NewRegistry(modelset.Config{State: n.state, Engine: n.engine, Builtin: n.Builtin, Own: own,
-		Dir: filepath.Join(n.Data, "models"), Blobs: n.blobs, Copies: n.replica, Assets: trial.Assets(c.Decoders),
+	n.models = packs.NewRegistry(packs.Config{State: n.state, Engine: n.engine, Builtin: n.Builtin, Own: own,
+		Dir: filepath.Join(n.Data, "models"), Blobs: n.blobs, Copies: n.replica, Assets: packs.TrialAssets(c.Decoders),
 		HasSpace: n.hasSpace, Memory: n.Memory, Faces: n.countFaces, OnChange: n.onPacksChanged, Log: n.Log})
 	if index, _ := n.state.Applied(); n.joined && index == 0 { // the cluster has yet to say which pack it uses
 		return nil
@@ -54,7 +54,7 @@ func (n *Node) countFaces() (faces int) {
 
 // onPacksChanged wakes the services that depend on the packs, and records the packs that were loaded. A node that
 // lacks the active pack gives its jobs to the others.
-func (n *Node) onPacksChanged(ctx context.Context, loaded []*modelset.Pack) {
+func (n *Node) onPacksChanged(ctx context.Context, loaded []*packs.Pack) {
 	ready, _ := n.models.Ready()
 	n.jobs.SetBlocked(!ready)
 	n.faces.Wake()
@@ -72,7 +72,7 @@ func (n *Node) onPacksChanged(ctx context.Context, loaded []*modelset.Pack) {
 	}
 }
 
-func loadEvent(p *modelset.Pack) *command.Event {
+func loadEvent(p *packs.Pack) *command.Event {
 	e := &command.Event{Action: string(audit.ModelLoad), ObjectType: "pack", ObjectId: p.Pack().ID, Result: string(audit.OK),
 		Facts: map[string]string{"pack": p.Ref.Name, "model": p.Model()}}
 	for _, net := range p.Networks() {
@@ -82,11 +82,11 @@ func loadEvent(p *modelset.Pack) *command.Event {
 }
 
 // packStatuses returns the packs that each member has loaded, this node first.
-func (n *Node) packStatuses() []modelset.NodeStatus {
-	all := []modelset.NodeStatus{{Node: n.proposer.Node, Name: n.Name, Reachable: true, Status: n.models.Status()}}
+func (n *Node) packStatuses() []packs.NodeStatus {
+	all := []packs.NodeStatus{{Node: n.proposer.Node, Name: n.Name, Reachable: true, Status: n.models.Status()}}
 	for _, node := range n.directory.Others(n.proposer.Node) {
 		r, reachable := n.members.LastReport(node)
-		all = append(all, modelset.NodeStatus{Node: node, Name: n.directory.Name(node), Reachable: reachable, Status: r.Packs})
+		all = append(all, packs.NodeStatus{Node: node, Name: n.directory.Name(node), Reachable: reachable, Status: r.Packs})
 	}
 	return all
 }

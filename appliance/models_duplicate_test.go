@@ -11,26 +11,26 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// loadedPacks is a modelset.Source that follows the state with packs that the test has loaded.
+// loadedPacks is a packs.Source that follows the state with packs that the test has loaded.
 type loadedPacks struct {
 	models.Packs
 	state  *state.State
-	byName map[string]*modelset.Pack
+	byName map[string]*packs.Pack
 }
 
-func (s *loadedPacks) Current() (set *modelset.Set, err error) {
+func (s *loadedPacks) Current() (set *packs.Set, err error) {
 	err = s.state.View(func(v *state.View) error {
 		row, err := v.Models()
-		set = &modelset.Set{Row: row, Active: s.byName[row.GetActive().GetName()], Other: s.byName[row.GetOther().GetName()]}
+		set = &packs.Set{Row: row, Active: s.byName[row.GetActive().GetName()], Other: s.byName[row.GetOther().GetName()]}
 		return err
 	})
 	return set, err
@@ -55,9 +55,9 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 
 	set, err := c.Models.Current()
 	must(err)
-	old, next := set.Active, modelset.Fixed(enginetest.SecondSpace(t, set.Active.Engine)).Active
+	old, next := set.Active, packs.Fixed(enginetest.SecondSpace(t, set.Active.Engine)).Active
 	next.Ref.Name = "second"
-	packs := &loadedPacks{c.Models, c.Store.State, map[string]*modelset.Pack{old.Ref.Name: old, next.Ref.Name: next}}
+	packs := &loadedPacks{c.Models, c.Store.State, map[string]*packs.Pack{old.Ref.Name: old, next.Ref.Name: next}}
 	propose := func(who access.Caller, typ command.Type, p proto.Message) {
 		_, err := in.Records().Propose(t.Context(), who, typ, p, nil, proposal.Event(who, audit.ModelImport, "model_pack", "second"))
 		must(err)
@@ -69,8 +69,8 @@ func TestDuplicateAcrossPromotion(t *testing.T) {
 	propose(access.Caller{Tenant: home.ID}, command.Type_RECOMPUTE_TEMPLATES, noPicture)
 
 	loaded := make(chan struct{}, 1)
-	c.Models, c.Galleries = packs, facesearch.New(facesearch.Config{State: c.Store.State, Keys: c.Store.Keys, Dir: t.TempDir(), Log: c.Store.Log,
-		Spaces: facesearch.SpacesOf(packs), Rand: rand.Reader, Loaded: func() { loaded <- struct{}{} }})
+	c.Models, c.Galleries = packs, faces.NewManager(faces.ManagerConfig{State: c.Store.State, Keys: c.Store.Keys, Dir: t.TempDir(), Log: c.Store.Log,
+		Spaces: faces.SpacesOf(packs), Rand: rand.Reader, Loaded: func() { loaded <- struct{}{} }})
 	c.Galleries.Load()
 	<-loaded
 	defer c.Galleries.Drop()

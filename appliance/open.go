@@ -13,21 +13,21 @@ import (
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse/appliance/account/accesstoken"
 	"gatehouse/appliance/account/admin"
+	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/datadir"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/connector"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/offline"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
@@ -240,8 +240,8 @@ func (n *Node) openServices() error {
 		return err
 	}
 	n.tenantKeys = n.newTenantKeys()
-	n.faces = facesearch.New(facesearch.Config{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
-		Spaces: facesearch.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
+	n.faces = faces.NewManager(faces.ManagerConfig{State: n.state, Keys: n.seal, Dir: folder, HasSpace: n.hasSpace,
+		Spaces: faces.SpacesOf(n.models), FPIR: n.policies.FPIR, Log: n.Log, Rand: n.Rand,
 		Fatal: n.fail, Loaded: n.jobs.Resume, AwaitUnlock: n.tenantKeys.AwaitUnlock})
 	n.records = &records.Store{Proposer: n.proposer, Cluster: n.raft, State: n.state, Keys: n.seal, Blobs: n.blobs, Copies: n.replica, Log: n.Log,
 		Memory: semaphore.NewWeighted(records.MaxEvidence())}
@@ -256,7 +256,7 @@ func (n *Node) openServices() error {
 		n.Log.Warn("specimens are accepted as identities; never run with --accept-specimens in production")
 		n.verifier = n.verifier.WithSpecimenWaiver()
 	}
-	n.fonts = document.NewFonts(n.FontsDir)
+	n.fonts = document.NewFonts(n.Font, n.FontsDir)
 	for _, err := range n.fonts.Problems() {
 		n.Log.Warn("PDF reports will lack a font of --fonts-dir", "error", err)
 	}
@@ -453,7 +453,7 @@ func (n *Node) openAPI() error {
 		TenantKeys: n.tenantKeys,
 		Tier:       n.tier,
 		Admin:      administration, HSM: n.hsmSlots,
-		Tokens:    accesstoken.New(accesstoken.Config{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks, Dialer: n.EgressDialer}),
+		Tokens:    idp.NewTokens(idp.TokenConfig{Proposer: n.proposer, State: n.state, Log: n.Log, Allow: n.ProviderNetworks, Dialer: n.EgressDialer}),
 		Reporting: n.newReports(), CaptureEndpoint: n.captureEndpoint,
 		Imports: imports, TenantExports: n.newTenantExports(),
 		Proposer: n.proposer, Stopping: n.stopping, Fatal: n.fail, MaxStandaloneOps: func() int { return 4 * n.engine.Workers() },

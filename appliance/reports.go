@@ -5,12 +5,11 @@ import (
 	"strings"
 
 	"gatehouse/appliance/ops/reporting"
-	"gatehouse/ui/document"
 )
 
 func (n *Node) newReports() *reporting.Service {
 	return reporting.New(reporting.Config{Store: n.records, Reviews: n.kyc.Reviews, Screening: n.screening, AuditLog: n.auditLog,
-		Pictures: n.kyc.Sessions, BlockReasons: n.kyc.Faces, Names: n.staff, Fonts: document.NewFonts(n.FontsDir), Version: n.Version,
+		Pictures: n.kyc.Sessions, BlockReasons: n.kyc.Faces, Names: n.staff, Fonts: n.fonts, Version: n.Version,
 		Installation: reporting.Installation{Policies: n.policies, Staff: n.staff, Backup: n.archive, Keys: n.keyRotator,
 			NodeSettings: n.auditedSettings, SBOM: n.SBOM}})
 }

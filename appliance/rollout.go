@@ -4,12 +4,11 @@ import (
 	"context"
 
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/rollout"
 )
 
 // newRollout returns the monitor of a model migration's shadow and canary.
-func (n *Node) newRollout() *rollout.Monitor {
-	return rollout.New(rollout.Config{Store: n.records, Models: n.models, Policies: n.policies, IsLeader: n.raft.IsLeader,
+func (n *Node) newRollout() *models.Monitor {
+	return models.NewMonitor(models.MonitorConfig{Store: n.records, Models: n.models, Policies: n.policies, IsLeader: n.raft.IsLeader,
 		IsBusy: func() bool {
 			s := n.jobs.Stats()
 			return s.Waiting+s.Batch > 0 || s.Running >= s.Workers

@@ -15,8 +15,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/pack"
 	"gatehouse/store/audit"
@@ -51,7 +51,7 @@ func startTrial(t *testing.T, change func(*pack.MatchCalibration)) *trialNode {
 		c.Builtin = append(slices.Clone(c.Builtin), next)
 	}))}
 	n.parts, n.op = n.Appliance().KYCConfig(), n.Home.Key(t, access.Operator, access.Reviewer)
-	ref, err := n.parts.Models.(*modelset.Registry).Builtin(t.Context(), next.Name())
+	ref, err := n.parts.Models.(*packs.Registry).Builtin(t.Context(), next.Name())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,7 +60,7 @@ func startTrial(t *testing.T, change func(*pack.MatchCalibration)) *trialNode {
 	return n
 }
 
-func (n *trialNode) packs(t *testing.T) *modelset.Set {
+func (n *trialNode) packs(t *testing.T) *packs.Set {
 	t.Helper()
 	set, err := n.parts.Models.Current()
 	if err != nil {
@@ -104,7 +104,7 @@ func (n *trialNode) verify(t *testing.T, selfie []byte) string {
 }
 
 // observed waits until the state has the figures of this number of sessions.
-func (n *trialNode) observed(t *testing.T, sessions int64) (s *rollout.Statistics) {
+func (n *trialNode) observed(t *testing.T, sessions int64) (s *models.Statistics) {
 	t.Helper()
 	testwait.For(t, "the figures", func() bool {
 		err := n.parts.Rollout.Flush(t.Context())
@@ -119,7 +119,7 @@ func (n *trialNode) observed(t *testing.T, sessions int64) (s *rollout.Statistic
 	return s
 }
 
-func (n *trialNode) dryRun(t *testing.T) rollout.TenantDryRun {
+func (n *trialNode) dryRun(t *testing.T) models.TenantDryRun {
 	t.Helper()
 	all, err := n.parts.Rollout.DryRun(t.Context())
 	if err != nil || len(all) != 1 {

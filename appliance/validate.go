@@ -182,7 +182,7 @@ func (c *Config) collectWarnings(node *datadir.NodeFile) (all settingErrors) {
 		}
 	}
 	all = append(all, c.Capture.warnings(c.Now())...)
-	for _, err := range document.NewFonts(c.FontsDir).Problems() {
+	for _, err := range document.NewFonts(c.Font, c.FontsDir).Problems() {
 		all.add("fonts-dir", err)
 	}
 	sinks, _ := forwarding.ParseSinks(c.Forward) // validate reports the error

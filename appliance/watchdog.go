@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/trust"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/web/https"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 )
 
 // Device is a customer's browser, if its client has a cookie jar, or the bank's app.

@@ -72,6 +72,7 @@ func Open(t testing.TB, options ...Option) *Node {
 	models := modelConfigs.get("default", func() appliance.Config { return openModels(t) })
 	n.config = appliance.Config{
 		Data: n.Data, Listen: "127.0.0.1:0", Version: "test", Engine: models.Engine, Builtin: models.Builtin,
+		Font:            func(name string) ([]byte, error) { return enginetest.ReadAsset("fonts/" + name) },
 		AcceptSpecimens: true, // tests have no other documents
 		Reserve:         1 << 20, Now: n.Clock.now, Log: slog.New(slog.NewJSONHandler(n.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}

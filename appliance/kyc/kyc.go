@@ -3,39 +3,39 @@
 package kyc
 
 import (
-	"gatehouse/appliance/kyc/analysis"
-	"gatehouse/appliance/kyc/approval"
-	"gatehouse/appliance/kyc/batch"
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/connector"
-	"gatehouse/appliance/kyc/cost"
+	"gatehouse/appliance/kyc/review/approval"
+	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/verification/analysis"
+	"gatehouse/appliance/kyc/verification/connector"
+
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/liveness"
-	"gatehouse/appliance/kyc/measurement"
+
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/pipeline"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/recompute"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/retention"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+
+	"gatehouse/appliance/kyc/customers/retention"
 	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/verification/records"
+
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/session"
-	"gatehouse/appliance/kyc/statistics"
-	"gatehouse/appliance/kyc/subject"
-	"gatehouse/appliance/kyc/trust"
+	"gatehouse/appliance/kyc/verification/session"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/engine"
 )
 
 // Nodes is what the services need to know about the cluster.
 type Nodes interface {
 	session.Nodes
-	pipeline.Nodes
-	subject.Nodes
+	verification.Nodes
+	customers.Nodes
 }
 
 // Config holds the parts that the services share.
@@ -45,18 +45,18 @@ type Config struct {
 	Models     models.Packs
 	Verifier   *measurement.Verifier
 	Policies   *policy.Manager
-	Galleries  *facesearch.Manager
+	Galleries  *faces.Manager
 	Screening  *screening.Service
 	Connectors *connector.Service
 	Jobs       *jobs.Pool
-	Rollout    *rollout.Monitor
+	Rollout    *models.Monitor
 	Nodes      Nodes
-	Metrics    pipeline.Metrics
-	Attempts   pipeline.AttemptLimits
+	Metrics    verification.Metrics
+	Attempts   verification.AttemptLimits
 	// CaptureURL is the address at which customers reach this cluster, without /capture. It may be empty.
 	CaptureURL string
 	// PackStatuses returns the packs that each member has loaded.
-	PackStatuses func() []modelset.NodeStatus
+	PackStatuses func() []packs.NodeStatus
 	// Fatal stops the node after a failed fsync.
 	Fatal func(error)
 }
@@ -65,7 +65,7 @@ type Config struct {
 type Services struct {
 	Sessions   *session.Service
 	Capture    *capture.Service
-	Subjects   *subject.Service
+	Subjects   *customers.Service
 	Challenges *liveness.Service
 	Faces      *faces.Service
 	Analysis   *analysis.Service
@@ -74,9 +74,9 @@ type Services struct {
 	Reviews    *review.Service
 	Retention  *retention.Service
 	Statistics *statistics.Service
-	Costs      *cost.Service
+	Costs      *statistics.Costs
 	Trust      *trust.Service
-	Recompute  *recompute.Service
+	Recompute  *models.Recomputer
 	Migration  *models.Service
 	Policies   *policy.Manager
 	Screening  *screening.Service
@@ -84,13 +84,13 @@ type Services struct {
 }
 
 // New returns the services, and the pipeline that verifies the sessions submitted to them.
-func New(c Config) (Services, *pipeline.Pipeline) {
+func New(c Config) (Services, *verification.Pipeline) {
 	anchors := trust.New(c.Store)
-	worker := pipeline.New(pipeline.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
+	worker := verification.NewPipeline(verification.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies, Galleries: c.Galleries,
 		Screening: c.Screening, Jobs: c.Jobs, Rollout: c.Rollout, Nodes: c.Nodes, Metrics: c.Metrics, Attempts: c.Attempts, Fatal: c.Fatal,
 		Connectors: c.Connectors, Trust: anchors})
 	pictures := analysis.New(c.Store, c.Models, c.Verifier, c.Policies, anchors)
-	recomputer := recompute.New(recompute.Config{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
+	recomputer := models.NewRecomputer(models.RecomputerConfig{Store: c.Store, Models: c.Models, Verifier: c.Verifier, Jobs: c.Jobs.Stats})
 	galleries, reviews := faces.New(c.Store, c.Galleries, c.Models, pictures), review.New(c.Store, c.Screening, c.Policies, c.Galleries)
 	reviews.SameFace = galleries.SameFace
 	sessions := session.New(session.Config{Store: c.Store, Engine: c.Engine, Models: c.Models, Verifier: c.Verifier, Policies: c.Policies,
@@ -98,7 +98,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 	return Services{
 		Sessions:   sessions,
 		Capture:    capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: c.Policies, BaseURL: c.CaptureURL}),
-		Subjects:   subject.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
+		Subjects:   customers.New(c.Store, c.Galleries, c.Jobs, c.Nodes),
 		Faces:      galleries,
 		Analysis:   pictures,
 		Challenges: liveness.New(c.Store, c.Models, c.Policies),
@@ -107,7 +107,7 @@ func New(c Config) (Services, *pipeline.Pipeline) {
 		Reviews:    reviews,
 		Retention:  retention.New(c.Store),
 		Statistics: statistics.New(c.Store),
-		Costs:      cost.New(c.Store),
+		Costs:      statistics.NewCosts(c.Store),
 		Trust:      anchors,
 		Recompute:  recomputer,
 		Migration:  models.New(models.Config{Store: c.Store, Packs: c.Models, Rollout: c.Rollout, Nodes: c.PackStatuses, Estimate: recomputer.Estimate}),

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/datadir"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/backup"
 	"gatehouse/store/blob"

@@ -7,13 +7,13 @@ import (
 	"os"
 	"path/filepath"
 
-	"gatehouse"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/installer/bundle"
 )
 
 // cudaPack builds the CUDA pack from the files that 'go run ./cmd/assets --cuda' has written.
 func cudaPack(dir, name string) error {
-	known, err := gatehouse.CUDAPack.Open()
+	known, err := assets.CUDAPack.Open()
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/installer/bundle"
 )
 
@@ -43,7 +43,7 @@ func pack(program string, files []string) error {
 	if err != nil {
 		return err
 	}
-	sbom, err := gatehouse.SBOM(info, p.Version)
+	sbom, err := assets.SBOM(info, p.Version)
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,6 @@ import (
 
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
-
-	"gatehouse/ui/chromium"
 )
 
 type chromiumTab struct {
@@ -16,7 +14,7 @@ type chromiumTab struct {
 }
 
 func startChromium(trusted *x509.Certificate) (Tab, error) {
-	tab, stop, err := chromium.Start(trusted)
+	tab, stop, err := StartChromium(trusted)
 	if err != nil {
 		return nil, err
 	}

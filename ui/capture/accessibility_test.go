@@ -11,8 +11,8 @@ import (
 
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
+	"gatehouse/ui/browser/tabtest"
 	"gatehouse/ui/capture/language"
-	"gatehouse/ui/chromium/tabtest"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"gatehouse/ui/chromium"
-	"gatehouse/ui/chromium/tabtest"
+	"gatehouse/ui/browser"
+	"gatehouse/ui/browser/tabtest"
 )
 
 // hurry makes the page's long timers fire soon.
@@ -103,7 +103,7 @@ func TestPicturesAreCheckedAndSent(t *testing.T) {
 	s.show(b, fullView(Front))
 	b.See("[data-phase=live]")
 	b.Run(`document.querySelector("#shutter").focus()`)
-	b.Do(chromium.Press("Enter"))
+	b.Do(browser.Press("Enter"))
 	b.See("#use:focus")
 	b.Until(`document.querySelector("#preview").naturalWidth && !document.querySelector("video").srcObject`)
 	audit(t, b, "preview")
@@ -175,7 +175,7 @@ func TestNothingFlashesAgainstTheCustomersChoice(t *testing.T) {
 	b.Click("#begin")
 	b.See("#stop:focus")
 	b.Shot("flash")
-	b.Do(chromium.Press("Escape"))
+	b.Do(browser.Press("Escape"))
 	b.Until(`document.querySelector("#flash").hidden && document.querySelector("#title:focus")`)
 	b.See("#begin")
 	s.show(b, fullView(Challenge))

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"gatehouse/ui/chromium/tabtest"
+	"gatehouse/ui/browser/tabtest"
 )
 
 // site serves whatever view a test sets, so that a test can reach any state and fault at once. The tests of

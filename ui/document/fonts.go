@@ -16,8 +16,6 @@ import (
 
 	"github.com/go-text/typesetting/font"
 	"github.com/go-text/typesetting/font/opentype"
-
-	"gatehouse"
 )
 
 // maxFontBytes is above the size of a collection of all Chinese, Japanese and Korean fonts of a family.
@@ -29,11 +27,11 @@ type Fonts struct {
 	folder  func() ([]*typeface, []error)
 }
 
-// NewFonts returns the built-in fonts for Latin, Greek, Cyrillic, Arabic and Hebrew. Other characters come from the
-// .ttf, .otf and .ttc files in dir and below it, unless dir is empty.
-func NewFonts(dir string) *Fonts {
+// NewFonts returns the built-in fonts for Latin, Greek, Cyrillic, Arabic and Hebrew, whose files read returns by name.
+// Other characters come from the .ttf, .otf and .ttc files in dir and below it, unless dir is empty.
+func NewFonts(read func(name string) ([]byte, error), dir string) *Fonts {
 	return &Fonts{
-		builtIn: sync.OnceValues(readBuiltIn),
+		builtIn: sync.OnceValues(func() ([]*typeface, error) { return readBuiltIn(read) }),
 		folder:  sync.OnceValues(func() ([]*typeface, []error) { return readFolder(dir) }),
 	}
 }
@@ -88,7 +86,7 @@ func guard(path string, work func() error) (err error) {
 	return work()
 }
 
-func readBuiltIn() ([]*typeface, error) {
+func readBuiltIn(read func(name string) ([]byte, error)) ([]*typeface, error) {
 	var all []*typeface
 	for _, f := range []struct {
 		name string
@@ -98,7 +96,7 @@ func readBuiltIn() ([]*typeface, error) {
 		{"NotoSansMono-Regular.ttf", mono}, // also has the arrows and mathematical signs that the others lack
 		{"NotoSans-Bold.ttf", bold}, {"NotoSansArabic-Bold.ttf", bold}, {"NotoSansHebrew-Bold.ttf", bold},
 	} {
-		data, err := gatehouse.Font(f.name)
+		data, err := read(f.name)
 		if err != nil {
 			return nil, err
 		}

@@ -40,7 +40,7 @@ func TestFolder(t *testing.T) {
 		"cut.ttf": goregular.TTF[:5000], "empty.otf": nil, "web.woff2": nil}), link); err != nil {
 		t.Fatal(err)
 	}
-	fonts := NewFonts(link)
+	fonts := NewFonts(readFont, link)
 	problems := fonts.Problems()
 	for i, name := range []string{"cut.ttf", "empty.otf", "web.woff2"} {
 		if len(problems) != 3 || !strings.Contains(problems[i].Error(), name) {
@@ -51,13 +51,13 @@ func TestFolder(t *testing.T) {
 	if len(result.Missing) > 0 || !strings.HasPrefix(pageTexts(t, data)[0], "a"+gopher) || !bytes.Contains(data, []byte("+Upright1/")) {
 		t.Errorf("the regular font of the folder is not used: %+v", result)
 	}
-	if problems := NewFonts(filepath.Join(link, "absent")).Problems(); len(problems) != 1 || !strings.Contains(problems[0].Error(), "absent") {
+	if problems := NewFonts(readFont, filepath.Join(link, "absent")).Problems(); len(problems) != 1 || !strings.Contains(problems[0].Error(), "absent") {
 		t.Errorf("a missing folder gives %v", problems)
 	}
 }
 
 func TestFontThatFailsLateIsLeftOut(t *testing.T) {
-	fonts := NewFonts(folderOf(t, map[string][]byte{"late.ttf": goregular.TTF}))
+	fonts := NewFonts(readFont, folderOf(t, map[string][]byte{"late.ttf": goregular.TTF}))
 	folder, _ := fonts.folder()
 	folder[0].data = folder[0].data[:100] // only embedding reads these bytes again
 	data, result := renderPDF(t, of(Paragraph(gopher)), fonts)
@@ -105,7 +105,7 @@ func FuzzFont(f *testing.F) {
 	f.Fuzz(func(t *testing.T, at, value uint32) {
 		data := bytes.Clone(goregular.TTF)
 		binary.BigEndian.PutUint32(data[int(at)%(len(data)-4):], value)
-		fonts := NewFonts(folderOf(t, map[string][]byte{"a.ttf": data}))
+		fonts := NewFonts(readFont, folderOf(t, map[string][]byte{"a.ttf": data}))
 		fonts.builtIn = builtInFonts.builtIn
 		if _, err := PDF(t.Context(), io.Discard, of(Paragraph(gopher)), fonts); err != nil {
 			t.Error(err)

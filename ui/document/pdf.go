@@ -19,12 +19,8 @@ type Result struct {
 	Damaged []error
 }
 
-// PDF writes d as a PDF file with A4 pages. If fonts is nil, it uses the built-in ones. It writes to w only once
-// the file is complete.
+// PDF writes d as a PDF file with A4 pages. It writes to w only once the file is complete.
 func PDF(ctx context.Context, w io.Writer, d *Document, fonts *Fonts) (Result, error) {
-	if fonts == nil {
-		fonts = NewFonts("")
-	}
 	var damaged []error
 	broken := map[string]bool{}
 	for {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"image"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -14,7 +15,9 @@ import (
 	"unicode"
 )
 
-var builtInFonts = NewFonts("")
+func readFont(name string) ([]byte, error) { return os.ReadFile("../../build/assets/fonts/" + name) }
+
+var builtInFonts = NewFonts(readFont, "")
 
 func renderPDF(t testing.TB, d *Document, fonts *Fonts) ([]byte, Result) {
 	t.Helper()
@@ -39,7 +42,7 @@ func testShaper(t testing.TB) *shaper {
 }
 
 func TestSample(t *testing.T) {
-	data, result := renderPDF(t, sample(t), nil)
+	data, result := renderPDF(t, sample(t), builtInFonts)
 	keep(t, "sample.pdf", data)
 	pages := pageTexts(t, data)
 	if len(pages) != result.Pages || len(result.Missing) > 0 || len(data) > 400<<10 {
@@ -175,7 +178,7 @@ func TestPictures(t *testing.T) {
 }
 
 func TestConcurrentRendersShareFonts(t *testing.T) {
-	d, fonts := of(events(8)), NewFonts("")
+	d, fonts := of(events(8)), NewFonts(readFont, "")
 	var files [4]bytes.Buffer
 	var wg sync.WaitGroup
 	for i := range files {

@@ -1,5 +1,5 @@
-// Package idp holds what console sign-in and API access tokens share about the bank's identity provider: how
-// a node connects to it, and which settings are valid.
+// Package idp deals with the bank's identity provider: how a node connects to it, which settings are valid, and the
+// access tokens that it issues to API clients. Package staff has the sign-in of people.
 package idp
 
 import (

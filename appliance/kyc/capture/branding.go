@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
 	"gatehouse/store/state"
 )
 

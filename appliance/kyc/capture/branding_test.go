@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
 )
 
 func TestConsentLanguage(t *testing.T) {

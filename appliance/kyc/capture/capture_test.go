@@ -17,14 +17,14 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/jobs"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/pipeline"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -38,7 +38,7 @@ func (otherNode) Assign() string                   { return "nod_b" }
 func (otherNode) PictureLimits() ([]string, int64) { return []string{"image/png"}, 1 << 20 }
 
 // Current has no models, so that pictures are not checked on arrival.
-func (otherNode) Current() (*modelset.Set, error) { return nil, modelset.ErrNotLoaded }
+func (otherNode) Current() (*packs.Set, error) { return nil, packs.ErrNotLoaded }
 
 type bank struct {
 	*kyctest.Cluster
@@ -55,7 +55,7 @@ func newBank(t *testing.T, version uint32) *bank {
 	policies, err := policy.New(policy.Config{Proposer: c.Store.Proposer, Cluster: c, State: c.Store.State, Keys: c.Store.Keys})
 	must(t, err)
 	sessions := session.New(session.Config{Store: c.Store, Policies: policies, Jobs: pool, Nodes: otherNode{}, Engine: enginetest.Cached(t),
-		Models: otherNode{}, Pipeline: pipeline.New(pipeline.Config{Store: c.Store})})
+		Models: otherNode{}, Pipeline: verification.NewPipeline(verification.Config{Store: c.Store})})
 	return &bank{c, capture.New(capture.Config{Store: c.Store, Sessions: sessions, Policies: policies}), t, sessions,
 		kyctest.Caller(kyctest.Bank, "branch", access.Operator)}
 }

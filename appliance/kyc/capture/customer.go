@@ -5,7 +5,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/picture"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

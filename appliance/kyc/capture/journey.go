@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -11,9 +11,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/ruleset/customer"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 )
 
 // Config holds the dependencies of a Service.

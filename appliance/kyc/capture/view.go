@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/store/state"
 )
 
@@ -20,7 +20,7 @@ const (
 
 // awaitNextPack waits while this node loads a pack that has just been imported. It returns a retryable problem after
 // maxLoadWait, and nil once loadGrace has passed, whether or not the pack is loaded.
-func awaitNextPack(ctx context.Context, models modelset.Source, now func() time.Time) error {
+func awaitNextPack(ctx context.Context, models packs.Source, now func() time.Time) error {
 	giveUp := time.After(maxLoadWait)
 	for {
 		set, err := models.Current()

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -18,10 +18,10 @@ type slowPacks struct {
 	loadedAt time.Time
 }
 
-func (s slowPacks) Current() (*modelset.Set, error) {
-	set := &modelset.Set{Row: s.row}
+func (s slowPacks) Current() (*packs.Set, error) {
+	set := &packs.Set{Row: s.row}
 	if !time.Now().Before(s.loadedAt) {
-		set.Other = &modelset.Pack{Ref: s.row.Other}
+		set.Other = &packs.Pack{Ref: s.row.Other}
 	}
 	return set, nil
 }

@@ -10,8 +10,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/records"
+
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -21,7 +21,7 @@ import (
 
 // Block adds a face to the blocklist. The entry gets its own subject, so that erasing another subject does
 // not remove it. The reason is stored encrypted. Searches that start after Block returns find the face.
-func (s *Service) Block(ctx context.Context, c access.Caller, p Probe, reason string, idem *proposal.Idempotency) (*command.Blocked, error) {
+func (s *Service) Block(ctx context.Context, c access.Caller, p Sample, reason string, idem *proposal.Idempotency) (*command.Blocked, error) {
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (s *Service) Block(ctx context.Context, c access.Caller, p Probe, reason st
 	if row.Sealed, err = u.Seal(records.Place("blocked", "reason", row.Id), []byte(reason)); err != nil {
 		return nil, err
 	}
-	template, err := facesearch.SealTemplates(u, row.Id, t, second)
+	template, err := SealTemplates(u, row.Id, t, second)
 	if err != nil {
 		return nil, err
 	}

@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -72,7 +72,7 @@ func (s *Service) FindChanges(ctx context.Context, c access.Caller) (*Changes, e
 	return found, s.store.Record(ctx, c, e)
 }
 
-func (s *Service) addChange(ctx context.Context, to *Changes, by *modelset.Pack, tenant, subject string) error {
+func (s *Service) addChange(ctx context.Context, to *Changes, by *packs.Pack, tenant, subject string) error {
 	rows, err := identitySessions(s.store, tenant, subject, func(_ *state.View, row *command.Session) (bool, error) { return !isNotApproved(row), nil })
 	if err != nil || len(rows) < 2 {
 		return err

@@ -6,13 +6,13 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/facesearch"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 )
 
 // GalleryStats returns the statistics and task status of the caller's galleries.
-func (s *Service) GalleryStats(ctx context.Context, c access.Caller) (*facesearch.Stats, error) {
+func (s *Service) GalleryStats(ctx context.Context, c access.Caller) (*Stats, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}
@@ -21,7 +21,7 @@ func (s *Service) GalleryStats(ctx context.Context, c access.Caller) (*facesearc
 
 // RebuildGallery starts a rebuild or, if graph is set, builds the HNSW index. A repeated request starts
 // nothing.
-func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, graph bool, idem *proposal.Idempotency) (*facesearch.Stats, error) {
+func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, graph bool, idem *proposal.Idempotency) (*Stats, error) {
 	again, err := proposal.LookupReplay(s.store.State, c.Client, idem)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, graph boo
 		return now, err
 	}
 	if now.Task.Busy { // Start catches a task that begins after this check
-		return nil, facesearch.ErrBusy
+		return nil, ErrBusy
 	}
 	e := proposal.Event(c, audit.GalleryRebuild, "gallery", c.Tenant)
 	e.Facts = map[string]string{"task": map[bool]string{true: "graph", false: "rebuild"}[graph]}
@@ -49,7 +49,7 @@ func (s *Service) RebuildGallery(ctx context.Context, c access.Caller, graph boo
 
 // VerifyGallery compares the caller's galleries with the templates. It records the result in the audit log
 // before it returns.
-func (s *Service) VerifyGallery(ctx context.Context, c access.Caller, idem *proposal.Idempotency) (*facesearch.Report, error) {
+func (s *Service) VerifyGallery(ctx context.Context, c access.Caller, idem *proposal.Idempotency) (*Report, error) {
 	if err := s.store.Cluster.Read(ctx); err != nil {
 		return nil, err
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/records"
+
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
 	"gatehouse/store/command"
@@ -19,12 +19,12 @@ import (
 // OnFile is the face of a decided identity verification.
 type OnFile struct {
 	face.Template
-	Pack   *modelset.Pack // whose template it is
-	Source string         // template, selfie or portrait
+	Pack   *packs.Pack // whose template it is
+	Source string      // template, selfie or portrait
 }
 
 // StoredTemplate returns a session's template by the first of the packs that has one, or nil. A pack may be nil.
-func StoredTemplate(store *records.Store, row *command.Session, packs ...*modelset.Pack) (*OnFile, error) {
+func StoredTemplate(store *records.Store, row *command.Session, packs ...*packs.Pack) (*OnFile, error) {
 	var stored *command.Template
 	err := store.State.View(func(v *state.View) (err error) { stored, err = v.Template(row.Tenant, row.Id); return err })
 	if err != nil {
@@ -36,7 +36,7 @@ func StoredTemplate(store *records.Store, row *command.Session, packs ...*models
 	}
 	for _, p := range packs {
 		if p != nil && state.SealedTemplate(stored, p.Model()) != nil {
-			t, err := facesearch.OpenTemplate(u, stored, p.Model(), p.Faces.Dimension())
+			t, err := OpenTemplate(u, stored, p.Model(), p.Faces.Dimension())
 			return &OnFile{t, p, "template"}, err
 		}
 	}
@@ -45,7 +45,7 @@ func StoredTemplate(store *records.Store, row *command.Session, packs ...*models
 
 // Load returns a session's face by the pack: its stored template, or else one computed from its selfie or from the
 // portrait of its document. It returns nil if none of them is kept.
-func Load(ctx context.Context, store *records.Store, row *command.Session, by *modelset.Pack) (*OnFile, error) {
+func Load(ctx context.Context, store *records.Store, row *command.Session, by *packs.Pack) (*OnFile, error) {
 	if f, err := StoredTemplate(store, row, by); f != nil || err != nil {
 		return f, err
 	}
@@ -66,7 +66,7 @@ func Load(ctx context.Context, store *records.Store, row *command.Session, by *m
 }
 
 // embedLargest returns the template of the largest face in a stored picture. It is empty if there is no face.
-func embedLargest(ctx context.Context, store *records.Store, row *command.Session, e *command.Evidence, by *modelset.Pack) (none face.Template, err error) {
+func embedLargest(ctx context.Context, store *records.Store, row *command.Session, e *command.Evidence, by *packs.Pack) (none face.Template, err error) {
 	data, err := store.ReadEvidence(ctx, row, e)
 	if err != nil {
 		return none, err

@@ -5,9 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/face"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -36,8 +35,8 @@ func (s *Service) SameFace(ctx context.Context, tenant, subject string) (session
 		if first == nil {
 			continue
 		}
-		probe := facesearch.Probe{Template: first.Template, Second: func() face.Template { return cmp.Or(second, &OnFile{}).Template }}
-		found, err := s.galleries.Search(ctx, tenant, probe, facesearch.Query{K: state.MaxSameFace / 2, Subject: subject})
+		probe := Probe{Template: first.Template, Second: func() face.Template { return cmp.Or(second, &OnFile{}).Template }}
+		found, err := s.galleries.Search(ctx, tenant, probe, Query{K: state.MaxSameFace / 2, Subject: subject})
 		if err != nil {
 			return nil, err
 		}
@@ -52,7 +51,7 @@ func (s *Service) SameFace(ctx context.Context, tenant, subject string) (session
 
 // Matching returns the sessions of the customers and applicants in a search result whose face also passes as a match.
 // In a small gallery, the search's threshold is lower.
-func Matching(found *measurement.SearchResult, by *modelset.Pack) (sessions []string) {
+func Matching(found *measurement.SearchResult, by *packs.Pack) (sessions []string) {
 	for _, c := range slices.Concat(found.Subjects.Candidates, cmp.Or(found.Applicants, &measurement.ListResult{}).Candidates) {
 		if c.Model != by.Model() || c.Similarity >= by.Calibration().Match.Match {
 			sessions = append(sessions, c.ID)

@@ -1,219 +1,413 @@
-// Package faces has the use cases of a tenant's galleries: 1:N search, the blocklist, a customer's face on
-// file, and rebuilding and verifying a gallery. Package facesearch holds the galleries themselves.
 package faces
 
 import (
+	"bytes"
+	"cmp"
 	"context"
-	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
-	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/cluster"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/face"
 	"gatehouse/engine/gallery"
-	"gatehouse/store/audit"
-	"gatehouse/store/command"
+	"gatehouse/engine/pack"
+	"gatehouse/store/keys"
 	"gatehouse/store/state"
 )
 
-// Service searches and manages the face galleries. It is safe for concurrent use.
-type Service struct {
-	store     *records.Store
-	galleries *facesearch.Manager
-	models    modelset.Source
-	embedder  Embedder
-}
-
-// Embedder makes the templates of a face that a caller has sent. The second is empty outside a migration.
-type Embedder interface {
-	Embed(ctx context.Context, c access.Caller, picture []byte) (first, second face.Template, err error)
-}
-
-// New returns a service for the given galleries.
-func New(store *records.Store, galleries *facesearch.Manager, models modelset.Source, e Embedder) *Service {
-	return &Service{store: store, galleries: galleries, models: models, embedder: e}
-}
-
-// Probe is a face to search for or block. Set either Session, a decided session, or Picture, whose largest
-// face is used.
+// Probe is a face to search for.
 type Probe struct {
-	Session string
-	Picture []byte
+	// Template is the face by the pack that decides. It is compared with every face that has a template of that model.
+	face.Template
+	// Calibration is that pack's. If it is nil, the calibration of the template's space applies.
+	Calibration *pack.MatchCalibration
+	// Second returns the face by the remaining pack of a migration, or an empty template. It is only called if some
+	// faces lack the first model, and may block. It may be nil.
+	Second func() face.Template
 }
 
-// source returns the face's origin for the audit log.
-func (p Probe) source() string {
-	if p.Session != "" {
-		return p.Session
-	}
-	return "picture"
+// Query holds the parameters of a search.
+type Query struct {
+	K      int     // maximum candidates per list
+	FPIR   float64 // target for the threshold; 0 means pack.DefaultFPIR
+	Engine gallery.Engine
+	// Subject, if set, excludes that subject's own faces.
+	Subject string
+	// deciding marks a search for a verification's decision. The applicants then include the subject's own
+	// earlier attempts.
+	deciding bool
+	since    uint64
+	sameAs   string // another subject who is the same person
 }
 
-// FaceQuery is a search outside a verification.
-type FaceQuery struct {
-	Probe
-	Subjects, Blocklist, Applicants bool // the lists whose candidates are shown
-	K                               int
-	FPIR                            float64
-	Engine                          gallery.Engine
-}
+// maxCandidates limits the candidates of a verification. More matches would not change the decision.
+const maxCandidates = 10
 
-// SearchResult is the result of SearchFaces.
-type SearchResult struct {
+// maxAttempts limits the earlier attempts examined for one face. Anyone with that many was flagged long
+// before.
+const maxAttempts = 100
+
+// Result holds a search result, and the newest enrolment and applicant that were compared.
+type Result struct {
 	measurement.SearchResult
-	Recall float64 // recall of the HNSW index, if the search used it
+	Searched, SearchedApplicants uint64
+
+	calibrations map[string]*pack.MatchCalibration // of the models that were compared
 }
 
-// SearchFaces searches the tenant's galleries for a face, excluding the probe session's own person. It audits
-// the search before it returns, and the access to a session's template before using it.
-func (s *Service) SearchFaces(ctx context.Context, c access.Caller, q FaceQuery, idem *proposal.Idempotency) (*SearchResult, error) {
-	t, second, of, err := s.resolveProbe(ctx, c, q.Probe)
+// Identify searches all of a tenant's lists for similar faces, excluding the subject's own. Errors:
+// ErrLoading, keys.ErrSealed, face.ErrModelMismatch, and those of ctx and package gallery.
+func (k *Manager) Identify(ctx context.Context, tenant, subject string, t Probe) (*Result, error) {
+	return k.identifyExcluding(ctx, tenant, subject, "", t)
+}
+
+func (k *Manager) identifyExcluding(ctx context.Context, tenant, subject, sameAs string, t Probe) (*Result, error) {
+	return k.Search(ctx, tenant, t, Query{K: maxCandidates, Subject: subject, deciding: true, sameAs: sameAs})
+}
+
+// RecogniseReturning detects a customer who has returned under another subject: a candidate in the earlier
+// result, was, who has the same document. Face or document alone is not enough. It then repeats the search
+// without that person's faces, so that they do not displace other candidates. Errors: as Identify.
+func (k *Manager) RecogniseReturning(ctx context.Context, tenant, subject string, t Probe, was *Result, document []byte) (*Result, error) {
+	if len(document) == 0 || was.SameAs != "" {
+		return was, nil
+	}
+	i := slices.IndexFunc(was.Subjects.Candidates, func(c measurement.Candidate) bool { return bytes.Equal(c.Document, document) })
+	if i < 0 {
+		return was, nil
+	}
+	return k.identifyExcluding(ctx, tenant, subject, was.Subjects.Candidates[i].Subject, t)
+}
+
+// UpdateSearch updates an earlier result of Identify, comparing only the faces enrolled since. Errors: as
+// Identify.
+func (k *Manager) UpdateSearch(ctx context.Context, tenant, subject string, t Probe, was *Result) (*Result, error) {
+	f, err := k.Search(ctx, tenant, t, Query{K: maxCandidates, Subject: subject, deciding: true, since: was.Searched, sameAs: was.SameAs})
 	if err != nil {
 		return nil, err
 	}
-	defer clear(t.Vector)
-	defer clear(second.Vector)
-	e := proposal.Event(c, audit.FaceSearch, "request", c.Request)
-	e.Models, e.Facts = []string{t.Model}, map[string]string{"probe": q.source()}
-	query := facesearch.Query{K: q.K, FPIR: q.FPIR, Engine: q.Engine}
-	if of != nil {
-		query.Subject, e.Subject = of.Subject, of.Subject
-		if err := s.store.AuditAccess(ctx, c, of.Subject, templateAccessEvent(c, of)); err != nil {
-			return nil, err
+	maps.Copy(f.calibrations, was.calibrations)
+	for list, l := range []struct{ is, was *measurement.ListResult }{{&f.Subjects, &was.Subjects}, {&f.Blocklist, &was.Blocklist}} {
+		if l.is.Threshold < l.was.Threshold || l.is.Compared < l.was.Compared || l.is.Others < l.was.Others {
+			// Faces were removed, so one that missed the threshold or the top candidates may qualify now; or a face
+			// that could not be compared has been recomputed.
+			return k.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
 		}
+		for _, c := range l.was.Candidates {
+			there, err := k.hasTemplate(tenant, c.ID)
+			if err != nil {
+				return nil, err
+			}
+			if slices.ContainsFunc(l.is.Candidates, func(o measurement.Candidate) bool { return o.ID == c.ID }) {
+				continue // enrolled during the earlier search
+			}
+			if !there {
+				return k.identifyExcluding(ctx, tenant, subject, was.SameAs, t)
+			}
+			calibration := was.calibrations[c.Model]
+			if threshold, _ := thresholdOf(calibration, list, l.is.FPIR, l.is.Compared); c.Similarity >= threshold { // the gallery may have grown
+				rate, _ := calibration.SearchFMR(c.Similarity)
+				c.FPIR = pack.FPIR(rate, l.is.Compared)
+				l.is.Candidates = append(l.is.Candidates, c)
+			}
+		}
+		l.is.Candidates = bestCandidates(l.is.Candidates, maxCandidates)
 	}
-	if !q.Subjects { // the blocklist has no HNSW index
-		query.Engine = gallery.Exact
-	}
-	found, err := s.galleries.Search(ctx, c.Tenant, facesearch.Probe{Template: t, Second: func() face.Template { return second }}, query)
-	if err != nil {
-		return nil, err
-	}
-	if q.Applicants && found.Applicants == nil {
-		return nil, fmt.Errorf("%w: cannot search the applicants list yet", cluster.ErrVersion)
-	}
-	out := &SearchResult{SearchResult: found.SearchResult}
-	if query.Engine == gallery.Graph {
-		stats, err := s.galleries.Stats(c.Tenant)
+	return f, nil
+}
+
+// Search searches all of a tenant's lists. It sees every enrolment and removal applied before the call.
+// Errors: as Identify; gallery.ErrNoGraph, gallery.ErrQuery.
+func (k *Manager) Search(ctx context.Context, id string, probe Probe, q Query) (*Result, error) {
+	if q.deciding && k.FPIR != nil {
+		fpir, err := k.FPIR(id)
 		if err != nil {
 			return nil, err
 		}
-		out.Recall = stats.Subjects.Recall
+		q.FPIR = fpir
 	}
-	for _, l := range []struct {
-		name  string
-		asked bool
-		of    *measurement.ListResult
-	}{{state.FaceListSubjects, q.Subjects, &out.Subjects}, {state.FaceListBlocklist, q.Blocklist, &out.Blocklist},
-		{state.FaceListApplicants, q.Applicants, out.Applicants}} {
-		if l.asked {
-			e.Facts[l.name] = records.FormatSearch(l.of)
+	if q.FPIR == 0 {
+		q.FPIR = pack.DefaultFPIR
+	}
+	for {
+		_, all, err := k.getGalleries(id)
+		if err != nil {
+			return nil, err
+		}
+		f, err := k.searchLists(ctx, id, all, probe, q)
+		if !errors.Is(err, gallery.ErrClosed) {
+			return f, err
+		}
+		// The gallery was replaced by a rebuild, retired, or dropped. In the last case getGalleries fails next.
+	}
+}
+
+// galleryView is one model's galleries as of a sync. It can be searched without their lock.
+type galleryView struct {
+	syncPosition
+	lists       [3]*faceList
+	missing     *missingFaces
+	calibration *pack.MatchCalibration
+	probe       gallery.Template
+}
+
+func (k *Manager) syncedView(g spaceGalleries) (*galleryView, error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	position, err := k.syncLocked(g.modelGalleries)
+	return &galleryView{syncPosition: position, lists: g.lists, missing: g.missing, calibration: g.calibration}, err
+}
+
+// viewsFor returns the galleries of the probe's model, and the other model's if they are needed and can be searched.
+// The latter are synced last, so that they know every face that the former lack.
+func (k *Manager) viewsFor(all []spaceGalleries, probe Probe) (first, second *galleryView, err error) {
+	i := slices.IndexFunc(all, func(g spaceGalleries) bool { return g.model == probe.Model })
+	if i < 0 {
+		return nil, nil, fmt.Errorf("%w: %q, the gallery has %q", face.ErrModelMismatch, probe.Model, all[0].model)
+	}
+	if first, err = k.syncedView(all[i]); err != nil {
+		return nil, nil, err
+	}
+	first.probe = gallery.Template{Model: probe.Model, Vector: probe.Vector}
+	if first.calibration = cmp.Or(probe.Calibration, first.calibration); first.calibration == nil {
+		return nil, nil, packs.ErrNotLoaded
+	}
+	if len(all) == 1 || all[1-i].calibration == nil || probe.Second == nil || first.missing.count().sum() == 0 {
+		return first, nil, nil
+	}
+	t := probe.Second()
+	if t.Model != all[1-i].model {
+		return first, nil, nil
+	}
+	second, err = k.syncedView(all[1-i])
+	second.probe = gallery.Template{Model: t.Model, Vector: t.Vector}
+	return first, second, err
+}
+
+func (k *Manager) searchLists(ctx context.Context, tenant string, all []spaceGalleries, probe Probe, q Query) (*Result, error) {
+	first, second, err := k.viewsFor(all, probe)
+	if err != nil {
+		return nil, err
+	}
+	if q.sameAs != "" {
+		if err := k.State.View(func(v *state.View) error {
+			u, err := v.Subject(tenant, q.sameAs)
+			if err == nil && u.ErasedNs != 0 { // erased since the last search
+				q.sameAs = ""
+			}
+			return err
+		}); err != nil {
+			return nil, err
 		}
 	}
-	if err := s.store.RecordIdempotent(ctx, c, idem, e); err != nil {
-		return nil, err
-	}
-	return out, s.store.DropRemovedCandidates(c.Tenant, &out.SearchResult)
-}
-
-// resolveProbe returns a probe's templates, and its session if it has one. The second template may be empty.
-func (s *Service) resolveProbe(ctx context.Context, c access.Caller, p Probe) (first, second face.Template, of *command.Session, err error) {
-	if p.Session == "" {
-		first, second, err = s.embedder.Embed(ctx, c, p.Picture)
-		return first, second, nil, err
-	}
-	if of, err = s.store.Session(c.Tenant, p.Session); err != nil {
-		return first, second, nil, err
-	}
-	if state.IsReauthentication(of) {
-		first, second, err = s.embedSelfie(ctx, c, of)
-		return first, second, of, err
-	}
-	all, err := s.loadSessionTemplates(of)
-	if err != nil {
-		return first, second, nil, err
-	}
-	if len(all) > 1 {
-		second = all[1]
-	}
-	return all[0], second, of, nil
-}
-
-// embedSelfie computes the templates of a re-authentication, which stores none, from its selfie. It audits the access.
-func (s *Service) embedSelfie(ctx context.Context, c access.Caller, row *command.Session) (first, second face.Template, err error) {
-	selfie := state.EvidenceIn(row, state.SlotSelfie)
-	switch {
-	case records.IsSelfieDiscarded(row):
-		return first, second, problem.New(problem.NotFound, "the selfie was discarded after the decision, and a re-authentication keeps no face template").
-			WithField("session").WithAdvice("send a picture of the face, if you have one")
-	case selfie == nil || !records.HasOutcome(row):
-		return first, second, problem.New(problem.NotFound, "the re-authentication is not decided, or its selfie is no longer kept").
-			WithField("session").WithAdvice("wait for the decision, or send a picture of the face")
-	}
-	seen := proposal.Event(c, audit.AccessEvidence, "evidence", selfie.Id)
-	seen.Facts = map[string]string{"session": row.Id, "slot": selfie.Slot}
-	if seen.ObjectSha256, err = hex.DecodeString(selfie.Blob); err != nil {
-		return first, second, err
-	}
-	picture, err := s.store.ReadEvidence(ctx, row, selfie)
-	if err != nil {
-		return first, second, err
-	}
-	defer clear(picture)
-	if err := s.store.AuditAccess(ctx, c, row.Subject, seen); err != nil {
-		return first, second, err
-	}
-	return s.embedder.Embed(ctx, c, picture)
-}
-
-func templateAccessEvent(c access.Caller, of *command.Session) *command.Event {
-	e := proposal.Event(c, audit.AccessTemplate, "template", of.Id)
-	e.Subject = of.Subject
-	return e
-}
-
-// loadSessionTemplates decrypts a session's templates of the packs in use: at least one, the active pack's first.
-func (s *Service) loadSessionTemplates(row *command.Session) (all []face.Template, err error) {
-	u, _, err := s.store.Subject(row.Tenant, row.Subject)
+	own, err := k.lookupPerson(tenant, q.Subject, q.sameAs)
 	if err != nil {
 		return nil, err
 	}
-	var kept *command.Template
-	err = s.store.State.View(func(v *state.View) (err error) {
-		kept, err = v.Template(row.Tenant, row.Id)
-		return err
+	f := &Result{Searched: first.enrolled, SearchedApplicants: first.applied, calibrations: map[string]*pack.MatchCalibration{probe.Model: first.calibration}}
+	f.Model, f.SameAs = probe.Model, q.sameAs
+	missing := first.missing.count()
+	others := missing
+	if second != nil {
+		others, f.calibrations[second.probe.Model] = first.missing.countShared(second.missing), second.calibration
+	}
+	to := []*measurement.ListResult{&f.Subjects, &f.Blocklist}
+	if first.separateApplicants {
+		f.Applicants = &measurement.ListResult{}
+		to = append(to, f.Applicants)
+	}
+	for list, to := range to {
+		if list != subjects {
+			q.Engine = gallery.Exact // these lists are small and have no HNSW index
+		}
+		if list == applicants && q.deciding { // applicants are few, so always compare all of them
+			q.K, q.since, own = maxAttempts, 0, nil
+		}
+		to.Others, to.Fallback = others[list], max(0, missing[list]-others[list])
+		to.Compared, to.Engine, to.FPIR = first.lists[list].len()+to.Fallback, string(cmp.Or(q.Engine, gallery.Exact)), q.FPIR
+		to.Threshold, to.Beyond = thresholdOf(first.calibration, list, q.FPIR, to.Compared)
+		to.ThresholdFMR, _ = first.calibration.SearchFMR(to.Threshold)
+		// The rest is searched first. A face that is recomputed meanwhile is then compared twice, not never.
+		var rest []measurement.Candidate
+		if second != nil && missing[list] > 0 {
+			exact := q
+			exact.Engine = gallery.Exact
+			if rest, err = k.searchList(ctx, tenant, second, list, to.Compared, exact, own, first.missing); err != nil {
+				return nil, err
+			}
+		}
+		found, err := k.searchList(ctx, tenant, first, list, to.Compared, q, own, nil)
+		if err != nil {
+			return nil, err
+		}
+		rest = slices.DeleteFunc(rest, func(c measurement.Candidate) bool {
+			return slices.ContainsFunc(found, func(o measurement.Candidate) bool { return o.ID == c.ID })
+		})
+		to.Candidates = bestCandidates(append(found, rest...), q.K)
+	}
+	return f, nil
+}
+
+// thresholdOf returns the threshold for a list of size faces, and whether it is extrapolated.
+func thresholdOf(c *pack.MatchCalibration, list int, fpir float64, size int) (float64, bool) {
+	if list == blocklist {
+		return c.SearchThreshold(fpir, size)
+	}
+	return c.DuplicateThreshold(fpir, size)
+}
+
+// bestCandidates returns the k most likely candidates in order. Similarities of two models cannot be compared, but
+// their error rates can.
+func bestCandidates(all []measurement.Candidate, k int) []measurement.Candidate {
+	slices.SortStableFunc(all, func(a, b measurement.Candidate) int {
+		return cmp.Or(cmp.Compare(a.FPIR, b.FPIR), cmp.Compare(b.Similarity, a.Similarity))
 	})
+	return all[:min(len(all), k)]
+}
+
+// searchList searches one model's part of a list of size faces. If only is not nil, the other faces are skipped. It
+// returns gallery.ErrClosed if the gallery was closed meanwhile.
+func (k *Manager) searchList(ctx context.Context, tenant string, g *galleryView, list, size int, q Query, own *person,
+	only *missingFaces) ([]measurement.Candidate, error) {
+	query := gallery.Query{K: q.K, Since: q.since, Engine: q.Engine}
+	query.Min, _ = thresholdOf(g.calibration, list, q.FPIR, size)
+	if own != nil && len(own.faces) > 0 || only != nil {
+		query.Skip = func(number uint64) bool { return own != nil && own.faces[number] || only != nil && !only.has(number) }
+	}
+	found, err := g.lists[list].search(ctx, g.probe, query)
+	if err != nil {
+		return nil, err
+	}
+	return k.resolveCandidates(tenant, g, found, own, size)
+}
+
+// person holds all subjects of one person, and their enrolments.
+type person struct {
+	subjects map[string]bool
+	faces    map[uint64]bool
+}
+
+// lookupPerson returns the given subjects, those linked to them, and their enrolments.
+func (k *Manager) lookupPerson(tenant string, subjects ...string) (*person, error) {
+	p := &person{map[string]bool{}, map[uint64]bool{}}
+	err := k.State.View(func(v *state.View) error {
+		for _, subject := range subjects {
+			if subject == "" {
+				continue
+			}
+			for _, one := range append(v.LinkedSubjects(tenant, subject), subject) {
+				p.subjects[one] = true
+			}
+		}
+		for subject := range p.subjects {
+			for _, session := range v.SubjectSessionIDs(tenant, subject, maxSessions) {
+				switch t, err := v.Template(tenant, session); {
+				case err == nil:
+					p.faces[t.Enrolled] = true
+				case !errors.Is(err, state.ErrNotFound):
+					return err
+				}
+			}
+		}
+		return nil
+	})
+	return p, err
+}
+
+// maxSessions is far more sessions than any person has.
+const maxSessions = 1 << 20
+
+// resolveCandidates resolves enrolment numbers to candidates. It filters out the subject's own faces again,
+// because a face may have been enrolled since own was looked up.
+func (k *Manager) resolveCandidates(tenant string, g *galleryView, found []gallery.Candidate, own *person, compared int) ([]measurement.Candidate, error) {
+	all := []measurement.Candidate{}
+	err := k.State.View(func(v *state.View) error {
+		for _, c := range found {
+			e, err := v.Enrolment(tenant, c.Number)
+			if errors.Is(err, state.ErrNotFound) {
+				continue // removed since the search
+			}
+			if err != nil {
+				return err
+			}
+			if own != nil && own.subjects[e.Subject] {
+				continue
+			}
+			rate, _ := g.calibration.SearchFMR(c.Similarity)
+			t, err := v.Template(tenant, e.Id)
+			if err != nil {
+				return err
+			}
+			one := measurement.Candidate{ID: e.Id, Subject: e.Subject, Model: g.probe.Model, Similarity: c.Similarity,
+				FMR: rate, FPIR: pack.FPIR(rate, compared), Document: t.Document}
+			if linked := v.LinkedSubjects(tenant, e.Subject); len(linked) > 0 {
+				one.Same = min(e.Subject, slices.Min(linked))
+			}
+			all = append(all, one)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// hasTemplate reports whether a template still exists.
+func (k *Manager) hasTemplate(tenant, id string) (bool, error) {
+	err := k.State.View(func(v *state.View) error { _, err := v.Template(tenant, id); return err })
 	if errors.Is(err, state.ErrNotFound) {
-		return nil, problem.New(problem.NotFound,
-			"the session has no face template: it is not decided yet, showed no face, or was not approved and its face is no longer kept").WithField("session")
+		return false, nil
 	}
+	return err == nil, err
+}
+
+// LockTenant serialises a tenant's decisions. A decision holds the lock from its last search until its face
+// is enrolled, so that the later of two verifications of a new face finds the earlier one.
+func (k *Manager) LockTenant(id string) (leave func(), err error) {
+	t, err := k.getTenant(id)
 	if err != nil {
 		return nil, err
 	}
-	spaces, err := facesearch.SpacesOf(s.models)()
-	if err != nil {
-		return nil, err
+	t.decisionMu.Lock()
+	return t.decisionMu.Unlock, nil
+}
+
+// Sync updates a tenant's galleries of the active model now, if they are in memory. It leaves the other model's to the
+// next search that needs them, so that a decision does not wait while they are filled.
+func (k *Manager) Sync(id string) error {
+	k.mu.Lock()
+	t := k.tenants[id]
+	k.mu.Unlock()
+	if t == nil {
+		return nil
 	}
-	for _, space := range spaces {
-		t, err := facesearch.OpenTemplate(u, kept, space.Model, space.Dimension)
-		if err != nil {
-			return nil, records.DamagedError(err, "the template of session "+row.Id)
+	all, err := k.inUse(t)
+	if err == nil {
+		err = k.sync(all[0].modelGalleries)
+	}
+	if isDropped(err) || errors.Is(err, packs.ErrNotLoaded) {
+		return nil
+	}
+	return err
+}
+
+// isDropped reports whether err means that the galleries were dropped during a sync.
+func isDropped(err error) bool {
+	return errors.Is(err, keys.ErrSealed) || errors.Is(err, gallery.ErrClosed)
+}
+
+// SyncRemoval updates all of a tenant's galleries after a removal. When it returns, the face is wiped from the live
+// galleries of every model and is in no snapshot.
+func (k *Manager) SyncRemoval(id string) error {
+	k.mu.Lock()
+	t := k.tenants[id]
+	k.mu.Unlock()
+	if t != nil {
+		if err := k.syncAll(t); !isDropped(err) {
+			return err // the removal has already deleted the snapshots
 		}
-		if t.Vector != nil {
-			all = append(all, t)
-		}
 	}
-	if len(all) == 0 {
-		p := problem.New(problem.BadValue, "the session's template belongs to another model").WithField("session")
-		p.Next = "send the picture itself"
-		return nil, p
-	}
-	return all, nil
+	// The snapshots may hold the face.
+	return errors.Join(k.deleteSnapshots(&modelGalleries{id: id}), k.deleteSnapshots(&modelGalleries{id: id, slot: 1}))
 }

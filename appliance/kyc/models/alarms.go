@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 )
 
 const (
@@ -57,8 +57,8 @@ func (w *Watcher) Check(s *Service) (a Alarms, err error) {
 }
 
 // describeMissing names the first pack that a node has not loaded, with the cause, or returns "".
-func describeMissing(s modelset.Status) string {
-	for _, l := range []modelset.LoadState{s.Active, s.Other} {
+func describeMissing(s packs.Status) string {
+	for _, l := range []packs.LoadState{s.Active, s.Other} {
 		if l.Name != "" && !l.Loaded {
 			return l.Name + ": " + l.Detail
 		}

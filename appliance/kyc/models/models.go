@@ -1,4 +1,5 @@
 // Package models runs a model migration for platform administrators: the import of a pack, the stages, and the status.
+// Monitor tries the next pack on live traffic, Recomputer gives the stored faces its templates, and package packs loads it.
 //
 // The state machine enforces the stages, four eyes and the faces that must stay searchable. This package adds what
 // only a running cluster knows, such as which nodes have loaded a pack. It must never show personal data.
@@ -11,28 +12,28 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/recompute"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/models/packs"
+
+	"gatehouse/appliance/kyc/verification/records"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
 
-// Packs checks, stores and loads model packs on this node. *modelset.Registry implements it.
+// Packs checks, stores and loads model packs on this node. *packs.Registry implements it.
 type Packs interface {
-	modelset.Source
+	packs.Source
 	Store(ctx context.Context, body io.Reader, size int64, sum []byte) (*command.ModelPack, error)
 	Builtin(ctx context.Context, name string) (*command.ModelPack, error)
 	Builtins() []*command.ModelPack
 	Discard(*command.ModelPack)
-	Status() modelset.Status
+	Status() packs.Status
 }
 
-// Rollout compares the active pack with the next one. *rollout.Monitor implements it.
+// Rollout compares the active pack with the next one. *Monitor implements it.
 type Rollout interface {
-	Statistics() (*rollout.Statistics, error)
-	DryRun(context.Context) ([]rollout.TenantDryRun, error)
+	Statistics() (*Statistics, error)
+	DryRun(context.Context) ([]TenantDryRun, error)
 }
 
 // Config holds the service's dependencies.
@@ -41,9 +42,9 @@ type Config struct {
 	Packs   Packs
 	Rollout Rollout
 	// Nodes returns what each member has last reported about its packs.
-	Nodes func() []modelset.NodeStatus
+	Nodes func() []packs.NodeStatus
 	// Estimate returns the speed of the recomputation.
-	Estimate func() (recompute.Estimate, error)
+	Estimate func() (Estimate, error)
 }
 
 // Service offers the steps of a model migration. It is safe for concurrent use.

@@ -14,9 +14,8 @@ import (
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/recompute"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/models/packs"
+
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -36,13 +35,13 @@ type world struct {
 
 func newWorld(t *testing.T, version uint32) *world {
 	w := &world{Cluster: kyctest.NewAt(t, version), t: t}
-	w.Service = models.New(models.Config{Store: w.Cluster.Store, Packs: packs{w}, Rollout: noTrial{},
-		Estimate: func() (recompute.Estimate, error) { return recompute.Estimate{}, nil },
-		Nodes: func() []modelset.NodeStatus {
+	w.Service = models.New(models.Config{Store: w.Cluster.Store, Packs: loadedPacks{w}, Rollout: noTrial{},
+		Estimate: func() (models.Estimate, error) { return models.Estimate{}, nil },
+		Nodes: func() []packs.NodeStatus {
 			if w.earlier {
-				return []modelset.NodeStatus{{Node: "nod_a", Reachable: true, Status: w.loaded("")}, {Node: "nod_b", Reachable: true}}
+				return []packs.NodeStatus{{Node: "nod_a", Reachable: true, Status: w.loaded("")}, {Node: "nod_b", Reachable: true}}
 			}
-			return []modelset.NodeStatus{{Node: "nod_a", Reachable: true, Status: w.loaded("")},
+			return []packs.NodeStatus{{Node: "nod_a", Reachable: true, Status: w.loaded("")},
 				{Node: "nod_b", Name: "south", Reachable: !w.away, Status: w.loaded(w.missing)}}
 		}})
 	return w
@@ -51,31 +50,31 @@ func newWorld(t *testing.T, version uint32) *world {
 func (w *world) row() (m *command.Models) {
 	w.must(w.Cluster.Store.State.View(func(v *state.View) (err error) { m, err = v.Models(); return err }))
 	if m.Active == nil {
-		m.Active = packs{}.Builtins()[1]
+		m.Active = loadedPacks{}.Builtins()[1]
 	}
 	return m
 }
 
-func (w *world) loaded(missing string) modelset.Status {
+func (w *world) loaded(missing string) packs.Status {
 	m := w.row()
-	return modelset.Status{Active: modelset.LoadState{Name: m.Active.Name, Model: m.Active.Model, Loaded: true},
-		Other: modelset.LoadState{Name: m.Other.GetName(), Model: m.Other.GetModel(), Loaded: missing == "", Detail: missing}}
+	return packs.Status{Active: packs.LoadState{Name: m.Active.Name, Model: m.Active.Model, Loaded: true},
+		Other: packs.LoadState{Name: m.Other.GetName(), Model: m.Other.GetModel(), Loaded: missing == "", Detail: missing}}
 }
 
-type packs struct{ w *world }
+type loadedPacks struct{ w *world }
 
-func (packs) Builtins() []*command.ModelPack {
+func (loadedPacks) Builtins() []*command.ModelPack {
 	return []*command.ModelPack{{Name: "new", Model: "sface", Dimension: 2}, {Name: "old", Model: "arc", Dimension: 4}}
 }
-func (p packs) Builtin(context.Context, string) (*command.ModelPack, error) {
+func (p loadedPacks) Builtin(context.Context, string) (*command.ModelPack, error) {
 	return p.Builtins()[0], nil
 }
-func (p packs) Current() (*modelset.Set, error) { return &modelset.Set{Row: p.w.row()}, nil }
-func (p packs) Status() modelset.Status         { return p.w.loaded(p.w.missing) }
-func (p packs) Discard(*command.ModelPack)      { p.w.discarded++ }
+func (p loadedPacks) Current() (*packs.Set, error) { return &packs.Set{Row: p.w.row()}, nil }
+func (p loadedPacks) Status() packs.Status         { return p.w.loaded(p.w.missing) }
+func (p loadedPacks) Discard(*command.ModelPack)   { p.w.discarded++ }
 
 // Store takes the file's content for the pack's name.
-func (p packs) Store(_ context.Context, r io.Reader, _ int64, _ []byte) (*command.ModelPack, error) {
+func (p loadedPacks) Store(_ context.Context, r io.Reader, _ int64, _ []byte) (*command.ModelPack, error) {
 	b, err := io.ReadAll(r)
 	sum := sha256.Sum256(b)
 	return &command.ModelPack{Name: string(b), Model: "own", Dimension: 2, Sha256: sum[:], Blobs: []string{p.w.Cluster.Store.NewID(id.Evidence)}}, err
@@ -83,8 +82,8 @@ func (p packs) Store(_ context.Context, r io.Reader, _ int64, _ []byte) (*comman
 
 type noTrial struct{}
 
-func (noTrial) Statistics() (*rollout.Statistics, error)               { return &rollout.Statistics{}, nil }
-func (noTrial) DryRun(context.Context) ([]rollout.TenantDryRun, error) { return nil, nil }
+func (noTrial) Statistics() (*models.Statistics, error)               { return &models.Statistics{}, nil }
+func (noTrial) DryRun(context.Context) ([]models.TenantDryRun, error) { return nil, nil }
 
 func (w *world) must(err error) {
 	w.t.Helper()

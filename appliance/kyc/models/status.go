@@ -7,9 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/recompute"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/models/packs"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -23,8 +22,8 @@ type Status struct {
 	// Faces sums the tenants that have real customers, which Tenants lists.
 	Faces    *state.TemplateProgress
 	Tenants  []*state.TemplateProgress
-	Estimate recompute.Estimate
-	Figures  rollout.Statistics
+	Estimate Estimate
+	Figures  Statistics
 	// Recommendation is set if a better built-in pack is available, and Next always says what to do.
 	Recommendation, Next string
 	// NextInConsole is Next with the console's buttons instead of commands.
@@ -49,7 +48,7 @@ type Node struct {
 	Reachable bool
 	// Earlier means that the node runs a release that does not report its pack. Active and Other are then empty.
 	Earlier       bool
-	Active, Other modelset.LoadState
+	Active, Other packs.LoadState
 	Warning       string
 }
 
@@ -72,7 +71,7 @@ func (s *Service) Status(ctx context.Context) (*Status, error) {
 		}
 	}
 	for _, n := range s.nodes() {
-		if !now.supported && n.Reachable && n.Status == (modelset.Status{}) {
+		if !now.supported && n.Reachable && n.Status == (packs.Status{}) {
 			out.Nodes = append(out.Nodes, Node{ID: n.Node, Name: n.Name, Reachable: true, Earlier: true})
 			continue
 		}
@@ -107,7 +106,7 @@ func (s *Service) readWithActive() (snapshot, error) {
 }
 
 // nodes returns the members' reports. A member without a name is named by its id.
-func (s *Service) nodes() []modelset.NodeStatus {
+func (s *Service) nodes() []packs.NodeStatus {
 	all := slices.Clone(s.Nodes())
 	for i := range all {
 		all[i].Name = cmp.Or(all[i].Name, all[i].Node)
@@ -116,14 +115,14 @@ func (s *Service) nodes() []modelset.NodeStatus {
 }
 
 // loadState returns a pack's state on a node, or nothing for a nil pack.
-func loadState(n modelset.NodeStatus, pack *command.ModelPack) modelset.LoadState {
+func loadState(n packs.NodeStatus, pack *command.ModelPack) packs.LoadState {
 	l, known := n.Find(pack)
 	switch {
 	case pack == nil:
 	case !n.Reachable:
-		l = modelset.LoadState{Name: pack.Name, Detail: "the node does not answer"}
+		l = packs.LoadState{Name: pack.Name, Detail: "the node does not answer"}
 	case !known:
-		l = modelset.LoadState{Name: pack.Name, Detail: "the node has not reported on it"}
+		l = packs.LoadState{Name: pack.Name, Detail: "the node has not reported on it"}
 	}
 	return l
 }

@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/rollout"
+
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
@@ -233,7 +233,7 @@ func DescribeProposal(m *command.Models) string {
 }
 
 // DryRun returns what a promotion would change for each tenant, and the revision for which that holds.
-func (s *Service) DryRun(ctx context.Context) (_ []rollout.TenantDryRun, revision uint64, err error) {
+func (s *Service) DryRun(ctx context.Context) (_ []TenantDryRun, revision uint64, err error) {
 	now, err := s.readForChange(ctx)
 	if err != nil {
 		return nil, 0, err

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
 	"gatehouse/ui/capture/language"
 )
 

@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/strictyaml"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 )
 
 func newForm(t *testing.T) policy.Form {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"maps"
 
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -17,8 +17,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/engine/document/layout"
 	"gatehouse/engine/pack"
@@ -42,7 +42,7 @@ type Config struct {
 	Cluster  Cluster
 	State    *state.State
 	Keys     *keys.Store
-	Models   modelset.Source
+	Models   packs.Source
 	Webhooks Webhooks
 }
 
@@ -85,7 +85,7 @@ type Policy struct {
 }
 
 // Active returns a tenant's active policy for the active pack. It also re-evaluates what the other pack has
-// measured. Errors: those of For, and modelset.ErrNotLoaded.
+// measured. Errors: those of For, and packs.ErrNotLoaded.
 func (k *Manager) Active(tenant string) (*Policy, error) {
 	d, err := k.loadDocuments(tenant)
 	if err != nil {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/pack"
 )
 

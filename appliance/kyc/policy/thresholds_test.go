@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine"
 	"gatehouse/engine/pack"
 )

@@ -1,7 +1,7 @@
 package policy
 
 import (
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

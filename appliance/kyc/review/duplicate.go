@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

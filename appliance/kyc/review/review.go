@@ -16,10 +16,10 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
@@ -35,13 +35,13 @@ type Service struct {
 	store     *records.Store
 	screening *screening.Service
 	policies  *policy.Manager
-	galleries *facesearch.Manager
+	galleries *faces.Manager
 	// entering serialises EnterIdentity, which reads a case's identities and writes them back.
 	entering sync.Mutex
 }
 
 // New returns a service.
-func New(store *records.Store, lists *screening.Service, policies *policy.Manager, galleries *facesearch.Manager) *Service {
+func New(store *records.Store, lists *screening.Service, policies *policy.Manager, galleries *faces.Manager) *Service {
 	return &Service{store: store, screening: lists, policies: policies, galleries: galleries}
 }
 

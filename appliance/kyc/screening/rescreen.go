@@ -13,7 +13,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/appliance/kyc/screening/list"
 	"gatehouse/appliance/kyc/screening/match"
 	"gatehouse/store/command"

@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/audit"
 	"gatehouse/store/tenantfile"
 )

@@ -15,7 +15,7 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/keys"

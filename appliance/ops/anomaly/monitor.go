@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/command"
 )

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/command"

@@ -3,7 +3,7 @@ package anomaly
 import (
 	"fmt"
 
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 )
 
 const (

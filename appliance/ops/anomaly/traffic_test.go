@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/cluster/watch"
 	"gatehouse/store/command"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 )
 
 const (

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 )
 
 // These index the windows: a short one finds a drastic change soon, and a long one a small change.

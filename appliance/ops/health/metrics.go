@@ -16,11 +16,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"gatehouse/appliance/kyc/connector"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/connector"
+	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/appliance/ops/anomaly"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog/forwarding"
@@ -48,8 +48,8 @@ type Sources struct {
 	Keys       *keys.Store
 	Jobs       *jobs.Pool
 	Disk       *DiskMonitor
-	Models     *modelset.Registry
-	Faces      *facesearch.Manager
+	Models     *packs.Registry
+	Faces      *faces.Manager
 	Lists      *screening.Service
 	Forward    *forwarding.Forwarder
 	Webhooks   *webhook.Notifier

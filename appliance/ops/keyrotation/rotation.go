@@ -13,7 +13,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

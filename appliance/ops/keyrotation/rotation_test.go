@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/store/command"
 	"gatehouse/store/keys"

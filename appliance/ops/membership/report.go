@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 	alarm "gatehouse/cluster/watch"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/picture/format"
@@ -54,7 +54,7 @@ type Report struct {
 	Pictures     []string `json:"pictures,omitempty"`
 	PictureBytes int64    `json:"picture_bytes,omitempty"`
 	// Packs says which model packs the node has loaded. Earlier releases do not send it.
-	Packs modelset.Status `json:"packs,omitzero"`
+	Packs packs.Status `json:"packs,omitzero"`
 	// Directory is set if the caller's directory is older. A node that was down might otherwise reject a
 	// leader that it does not know.
 	Directory *DirectoryUpdate `json:"directory,omitempty"`

@@ -9,7 +9,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/retention"
+	"gatehouse/appliance/kyc/customers/retention"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"

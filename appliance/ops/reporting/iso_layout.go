@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/store/audit"
 	"gatehouse/ui/document"
 )

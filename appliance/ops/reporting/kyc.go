@@ -3,10 +3,10 @@ package reporting
 import (
 	"time"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/engine"
 	"gatehouse/store/audit"
 )

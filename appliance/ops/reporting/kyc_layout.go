@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/state"
 	"gatehouse/ui/document"
 )

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 	"gatehouse/store/state"
 	"gatehouse/ui/document"

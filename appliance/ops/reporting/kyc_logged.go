@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/store/audit"
 	"gatehouse/store/state"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/ui/document"
 )
 

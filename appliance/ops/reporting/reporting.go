@@ -16,9 +16,9 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/engine/picture"
 	"gatehouse/store/id"

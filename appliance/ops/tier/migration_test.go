@@ -4,9 +4,9 @@ import (
 	"errors"
 	"testing"
 
-	"gatehouse/appliance/kyc/jobs"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/recompute"
+	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/verification/jobs"
 	"gatehouse/cluster/replica"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/command"
@@ -15,8 +15,8 @@ import (
 
 func TestModelMigrationReadsTheTier(t *testing.T) {
 	w, dir, engine := newWorld(t), t.TempDir(), enginetest.Cached(t)
-	set := modelset.Fixed(engine)
-	set.Other = modelset.Fixed(enginetest.SecondSpace(t, engine)).Active
+	set := packs.Fixed(engine)
+	set.Other = packs.Fixed(enginetest.SecondSpace(t, engine)).Active
 	set.Other.Ref.Name, set.Row.Other = "second", set.Other.Ref
 	selfie := enginetest.Asset(t, "samples/obama2.jpg")
 	picture, err := set.Active.Decode(t.Context(), selfie)
@@ -32,7 +32,7 @@ func TestModelMigrationReadsTheTier(t *testing.T) {
 	w.pass(31 * day)
 	w.wantOnNode(s, false)
 	w.Do(command.Type_IMPORT_PACK, "", &command.ImportPack{Pack: set.Other.Ref, Active: set.Active.Ref})
-	service := recompute.New(recompute.Config{Store: w.Store, Models: set, Jobs: func() jobs.Stats { return jobs.Stats{} }})
+	service := models.NewRecomputer(models.RecomputerConfig{Store: w.Store, Models: set, Jobs: func() jobs.Stats { return jobs.Stats{} }})
 	migrate := func() (p *state.TemplateProgress, failure error) {
 		for moved := true; moved; {
 			moved, failure = service.Step(t.Context())

@@ -15,7 +15,7 @@ import (
 	"gatehouse/appliance/kyc/kyctest"
 	"gatehouse/appliance/offline/unpack"
 	"gatehouse/appliance/ops/auditlog"
-	"gatehouse/appliance/ops/tenantexport"
+	"gatehouse/appliance/ops/tenantmove"
 	"gatehouse/cluster/replica"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -67,7 +67,7 @@ func TestTenantExportReadsTheTier(t *testing.T) {
 	s := w.Store
 	logs, err := auditlog.Open(auditlog.Config{Proposer: s.Proposer, Dir: t.TempDir(), Cluster: s.Cluster, State: s.State, Keys: s.Keys, Log: s.Log})
 	w.must(err)
-	exports := tenantexport.New(tenantexport.Config{Proposer: s.Proposer, Cluster: s.Cluster, State: s.State, Keys: s.Keys, AuditLog: logs,
+	exports := tenantmove.NewExporter(tenantmove.ExporterConfig{Proposer: s.Proposer, Cluster: s.Cluster, State: s.State, Keys: s.Keys, AuditLog: logs,
 		Blobs: s.Copies.(*replica.Replica), Dir: t.TempDir(), HasSpace: func(uint64) bool { return true }, Version: "test", Log: s.Log})
 	identity, recipient, err := tenantfile.GenerateIdentity(false)
 	w.must(err)

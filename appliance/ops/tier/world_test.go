@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/appliance/kyc/kyctest"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/cluster/replica"
@@ -138,7 +138,7 @@ func (w *world) verifyFace(outcome string, selfie []byte, t face.Template) *comm
 	done := &command.Complete{Session: session, Attempt: 1, Outcome: outcome,
 		Result: &command.Result{Session: session, Summary: []byte("sealed"), Detail: []byte("sealed")}}
 	if t.Vector != nil {
-		sealed, err := facesearch.SealTemplates(key, session, t, face.Template{})
+		sealed, err := faces.SealTemplates(key, session, t, face.Template{})
 		w.must(err)
 		done.Template, done.Searched = sealed, 1<<62
 	}

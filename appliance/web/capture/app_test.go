@@ -15,7 +15,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 )
 
 func readText(t *testing.T, name string) string {

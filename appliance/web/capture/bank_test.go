@@ -26,7 +26,7 @@ import (
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/egress"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 )

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	tickets "gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 )
 
 func (v *visit) showChallenge() error {

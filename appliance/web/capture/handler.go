@@ -24,7 +24,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	tickets "gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/store/id"
 	ui "gatehouse/ui/capture"

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/envelope"
 	"gatehouse/appliance/web/rest"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/store/state"
 )
 

@@ -7,8 +7,8 @@ import (
 	"mime/multipart"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/liveness"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/capture/liveness"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/chip"
 	"gatehouse/store/state"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	tickets "gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/store/state"
 	ui "gatehouse/ui/capture"
 )

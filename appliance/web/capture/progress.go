@@ -5,7 +5,7 @@ import (
 	"time"
 
 	tickets "gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 )
 
 // stepChallenge comes between the pictures and submitting, until the challenge is over.

@@ -11,7 +11,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	tickets "gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/store/blob"
 	"gatehouse/store/disk"
 	ui "gatehouse/ui/capture"

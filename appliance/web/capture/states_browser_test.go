@@ -7,7 +7,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"gatehouse/appliance/appliancetest"
-	"gatehouse/ui/chromium/tabtest"
+	"gatehouse/ui/browser/tabtest"
 )
 
 // reachAndReload waits for a state, reloads the page, and expects the same state.

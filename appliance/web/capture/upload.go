@@ -8,7 +8,7 @@ import (
 	"net/http"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/web/envelope"
 	"gatehouse/engine/chip"
 	"gatehouse/store/state"

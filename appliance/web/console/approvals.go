@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/approval"
 	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/state"

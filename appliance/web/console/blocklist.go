@@ -121,7 +121,7 @@ func (v *requestContext) blockFrom(u *upload) {
 	u.require(reason != "" && utf8.RuneCountInString(reason) <= maxReason, "reason", fmt.Sprintf("Give a reason of at most %d characters.", maxReason))
 	u.require(chosen != (from != ""), "from", "Enter an ID or choose a picture, but not both.")
 	u.require(!chosen || len(picture) > 0, "face", "The file is empty.")
-	probe := faces.Probe{Picture: picture}
+	probe := faces.Sample{Picture: picture}
 	if from != "" {
 		var err error
 		field = "from"

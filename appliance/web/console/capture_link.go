@@ -8,7 +8,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

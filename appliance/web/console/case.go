@@ -8,8 +8,8 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/session"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

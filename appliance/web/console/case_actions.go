@@ -11,10 +11,10 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/directory"
+	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )
@@ -186,7 +186,7 @@ func (v *requestContext) addToBlocklist(c *review.Case, reason string) error {
 	}
 	idem, err := v.stepKey("blocklist")
 	if err == nil {
-		_, err = v.Faces.Block(v.ctx(), v.who, faces.Probe{Session: c.Session}, reason, idem)
+		_, err = v.Faces.Block(v.ctx(), v.who, faces.Sample{Session: c.Session}, reason, idem)
 	}
 	return err
 }

@@ -13,7 +13,7 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/liveness"
+	"gatehouse/appliance/kyc/capture/liveness"
 	"gatehouse/store/testtier"
 )
 

@@ -3,8 +3,8 @@ package console
 import (
 	"slices"
 
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/engine/chip"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

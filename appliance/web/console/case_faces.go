@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"fmt"
 
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

@@ -3,8 +3,8 @@ package console
 import (
 	"slices"
 
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

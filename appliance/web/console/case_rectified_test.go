@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -19,8 +19,8 @@ import (
 
 	"gatehouse/appliance/appliancetest"
 	"gatehouse/engine/enginetest"
-	"gatehouse/ui/chromium"
-	"gatehouse/ui/chromium/tabtest"
+	"gatehouse/ui/browser"
+	"gatehouse/ui/browser/tabtest"
 )
 
 // browsers maps a node to its browser, which trusts only the certificate that it was started with.
@@ -172,7 +172,7 @@ func (b *tab) forgive(what string) {
 // press presses keys in order.
 func (b *tab) press(keys ...string) {
 	b.t.Helper()
-	b.do(chromium.Press(keys...))
+	b.do(browser.Press(keys...))
 }
 
 // until waits until a script is true in the page, also across navigations.

@@ -8,7 +8,7 @@ import (
 
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/verification/connector"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/customers"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/subject"
-	"gatehouse/appliance/kyc/wording"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"
@@ -60,7 +60,7 @@ func (v *requestContext) showCustomer() error {
 }
 
 // addSessions adds the newest sessions, and what they say about the customer.
-func (v *requestContext) addSessions(p *ui.Customer, u *subject.Profile) error {
+func (v *requestContext) addSessions(p *ui.Customer, u *customers.Profile) error {
 	p.OlderSessions = max(0, len(u.AllSessions)-sessionsPerPage)
 	metadata := map[string]string{}
 	for _, one := range u.AllSessions[p.OlderSessions:] {
@@ -90,7 +90,7 @@ func (v *requestContext) addSessions(p *ui.Customer, u *subject.Profile) error {
 }
 
 // standingMatches returns the findings that mark a customer as listed.
-func standingMatches(u *subject.Profile, history []screening.Event) []string {
+func standingMatches(u *customers.Profile, history []screening.Event) []string {
 	all := wording.TrueMatches(history)
 	if len(all) == 0 && u.RejectedAsListed {
 		return []string{"Rejected as listed"}
@@ -99,7 +99,7 @@ func standingMatches(u *subject.Profile, history []screening.Event) []string {
 }
 
 // addProfile adds the identity, screening state and holds of a customer who is not erased.
-func (v *requestContext) addProfile(p *ui.Customer, u *subject.Profile) (err error) {
+func (v *requestContext) addProfile(p *ui.Customer, u *customers.Profile) (err error) {
 	p.Source, p.SourceText, p.Identity, p.OpenCases = u.Label.Source, identitySource(u), identityFacts(u), openCases(u)
 	p.MayErase, p.MayExport, p.MayHold = v.mayOpen("eraseCustomer"), v.mayOpen("exportCustomer"), v.mayOpen("setHold")
 	p.MayUnmonitor = u.Monitoring != nil && u.Monitoring.MonitoringEndedNs == 0 && v.mayOpen("endMonitoring")
@@ -158,7 +158,7 @@ func (v *requestContext) addBlocklist(p *ui.Customer) error {
 }
 
 // relationshipText describes the relationship that the bank has reported, or returns "".
-func relationshipText(u *subject.Profile) string {
+func relationshipText(u *customers.Profile) string {
 	if u.Person.Relationship == "" {
 		return ""
 	}
@@ -166,7 +166,7 @@ func relationshipText(u *subject.Profile) string {
 		timeFromNs(u.Person.RelationshipNs).Format(dayLayout)
 }
 
-func identitySource(u *subject.Profile) string {
+func identitySource(u *customers.Profile) string {
 	switch {
 	case u.Damaged:
 		return "The identity is damaged and cannot be read"
@@ -180,7 +180,7 @@ func identitySource(u *subject.Profile) string {
 	return "Read from the document"
 }
 
-func identityFacts(u *subject.Profile) (all []ui.Pair) {
+func identityFacts(u *customers.Profile) (all []ui.Pair) {
 	field := func(name string) string {
 		if u.Document == nil {
 			return ""
@@ -218,7 +218,7 @@ func formatDay(iso string) string {
 
 func capitalise(s string) string { return wording.Capitalise(s) }
 
-func openCases(u *subject.Profile) (all []ui.OpenCase) {
+func openCases(u *customers.Profile) (all []ui.OpenCase) {
 	for _, c := range u.OpenCases {
 		all = append(all, ui.OpenCase{ID: id.WithKind(id.Case, c.Session), Alert: slices.ContainsFunc(c.Reasons, state.IsHitReason),
 			Opened: timeFromNs(c.OpenedNs)})

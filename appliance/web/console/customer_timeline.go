@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/session"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/ops/reporting"
 	"gatehouse/store/state"
 	"gatehouse/ui"

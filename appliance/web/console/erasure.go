@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/subject"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -130,7 +130,7 @@ func (v *requestContext) downloadCertificate() error {
 	return nil
 }
 
-func (v *requestContext) sendCertificate(c *subject.Certificate) {
+func (v *requestContext) sendCertificate(c *customers.Certificate) {
 	v.w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	v.w.Header().Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": "erasure-" + c.Subject + ".txt"}))
 	_, _ = io.WriteString(v.w, c.Note) // a write error means that the client is gone

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/ui"
 )
 
@@ -18,11 +18,11 @@ func (v *requestContext) showGalleries() error {
 	return v.render("Face galleries", v.galleriesPage(stats))
 }
 
-func (v *requestContext) galleriesPage(s *facesearch.Stats) *ui.Galleries {
+func (v *requestContext) galleriesPage(s *faces.Stats) *ui.Galleries {
 	p := &ui.Galleries{Form: newForm(), Model: s.Model, MayChange: v.who.CanAccess(v.pages["rebuildGalleries"].Route)}
 	lists := []struct {
 		name string
-		*facesearch.ListStats
+		*faces.ListStats
 	}{{"Customers", &s.Subjects}, {"Blocklist", &s.Blocklist}, {"Applicants who were not approved", s.Applicants}}
 	for _, l := range lists {
 		if l.ListStats == nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/ui"
 )
 

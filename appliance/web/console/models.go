@@ -11,8 +11,8 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/models/packs"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"
@@ -54,7 +54,7 @@ func (v *requestContext) modelsPage() (*ui.Models, error) {
 	}
 	for _, n := range s.Nodes {
 		row := ui.ModelNode{Name: n.Name, Warning: n.Warning, Earlier: n.Earlier}
-		for _, l := range []modelset.LoadState{n.Active, n.Other}[:len(p.Packs)] {
+		for _, l := range []packs.LoadState{n.Active, n.Other}[:len(p.Packs)] {
 			row.Missing = append(row.Missing, l.Detail)
 		}
 		p.Nodes = append(p.Nodes, row)
@@ -97,7 +97,7 @@ func (v *requestContext) modelProposalView(s *models.Status) *ui.ModelProposal {
 }
 
 // modelFiguresView returns a table of the figures, or none if no session has been counted.
-func modelFiguresView(name string, f rollout.Figures) []ui.ModelFigures {
+func modelFiguresView(name string, f models.Figures) []ui.ModelFigures {
 	if f.Decided+f.Compared+f.Skipped+f.Errors == 0 {
 		return nil
 	}
@@ -147,8 +147,8 @@ func (v *requestContext) showPromotion() error {
 	return v.render("Promotion", p)
 }
 
-func compareThresholds(name, rate string, before, after rollout.Threshold) ui.Comparison {
-	describe := func(t rollout.Threshold) string {
+func compareThresholds(name, rate string, before, after models.Threshold) ui.Comparison {
+	describe := func(t models.Threshold) string {
 		text := fmt.Sprintf("%.3f (%s %.2g %%", t.Score, rate, 100*t.Rate)
 		if t.Extrapolated {
 			text += ", extrapolated"

@@ -21,8 +21,8 @@ import (
 	"golang.org/x/image/math/fixed"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/measurement"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/picture"
 	"gatehouse/store/state"
 )

@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

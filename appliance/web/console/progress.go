@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/state"
 	"gatehouse/ui"

@@ -13,11 +13,11 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/directory"
+	"gatehouse/appliance/kyc/customers/directory"
 	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/kyc/screening"
-	"gatehouse/appliance/kyc/statistics"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

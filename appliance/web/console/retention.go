@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/retention"
+	"gatehouse/appliance/kyc/customers/retention"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"

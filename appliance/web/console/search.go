@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/directory"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/customers/directory"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/id"
 	"gatehouse/ui"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 	"gatehouse/ui"

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/id"
 	"gatehouse/store/state"

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/cost"
-	"gatehouse/appliance/kyc/statistics"
-	"gatehouse/appliance/kyc/wording"
+
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/ui"
 )
 
@@ -63,12 +63,12 @@ func usageTable(t statistics.Totals) ui.Table {
 		}
 		return ui.FormatAmount(n/1e6) + " MB"
 	}
-	table.Rows = []ui.TableRow{row(cost.Compute, t.ComputeTime.Seconds(), hours), row(cost.Storage, float64(t.AddedBytes), decimalBytes),
-		row(cost.Review, t.ReviewTime.Seconds(), hours)}
+	table.Rows = []ui.TableRow{row(statistics.ComputeCost, t.ComputeTime.Seconds(), hours), row(statistics.StorageCost, float64(t.AddedBytes), decimalBytes),
+		row(statistics.ReviewCost, t.ReviewTime.Seconds(), hours)}
 	return table
 }
 
-func costStats(f *figures, now, before *cost.Estimate) []ui.Stat {
+func costStats(f *figures, now, before *statistics.CostEstimate) []ui.Stat {
 	tile := func(name string, amount float64, note string) ui.Stat {
 		return ui.Stat{Name: name, Value: ui.FormatAmount(amount), Unit: now.Currency, Note: note}
 	}
@@ -88,7 +88,7 @@ func costStats(f *figures, now, before *cost.Estimate) []ui.Stat {
 	return all
 }
 
-func costRankings(e *cost.Estimate) []ui.Ranking {
+func costRankings(e *statistics.CostEstimate) []ui.Ranking {
 	shares := ui.Ranking{Title: "Shares of the cost", Colour: blue}
 	for _, part := range e.Parts {
 		shares.Rows = append(shares.Rows,
@@ -113,7 +113,7 @@ func (v *requestContext) showTariff() error {
 	if t != nil {
 		values = url.Values{"currency": {t.Currency}, "storage_months": {strconv.Itoa(t.StorageMonths)}}
 		for _, p := range t.Prices() {
-			values.Set(p.Field, cost.FormatPrice(*p.Value))
+			values.Set(p.Field, statistics.FormatPrice(*p.Value))
 		}
 		if t.PricePerCheck == 0 {
 			values.Del("price_per_check")
@@ -160,14 +160,14 @@ func (v *requestContext) setTariff() error {
 	return &formError{"Tariff", page, err}
 }
 
-func tariffFromForm(in url.Values) (cost.Tariff, error) {
-	t := cost.Tariff{Currency: in.Get("currency")}
+func tariffFromForm(in url.Values) (statistics.Tariff, error) {
+	t := statistics.Tariff{Currency: in.Get("currency")}
 	t.StorageMonths, _ = strconv.Atoi(strings.TrimSpace(in.Get("storage_months"))) // 0 is refused with the valid range
 	for _, p := range t.Prices() {
 		if p.Value == &t.PricePerCheck && strings.TrimSpace(in.Get(p.Field)) == "" {
 			continue
 		}
-		price, bad := cost.ParsePrice(in.Get(p.Field))
+		price, bad := statistics.ParsePrice(in.Get(p.Field))
 		if bad != nil {
 			return t, bad.WithField(p.Field)
 		}

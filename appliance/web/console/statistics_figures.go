@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/statistics"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/ui"
 )
 

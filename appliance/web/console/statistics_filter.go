@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/ui"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/statistics"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/store/state"
 	"gatehouse/ui"
 )

@@ -7,7 +7,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/approval"
+	"gatehouse/appliance/kyc/review/approval"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -9,8 +9,8 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/picture/format"
 	"gatehouse/store/state"

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"gatehouse/appliance/account/accesstoken"
+	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/api/released"
@@ -307,7 +307,7 @@ func (g *gate) authenticate(r *http.Request, c *access.Caller) error {
 		return wrong
 	case len(header) == 1:
 		scheme, text, _ := strings.Cut(header[0], " ")
-		if strings.EqualFold(scheme, "Bearer") && accesstoken.IsJWT(text) {
+		if strings.EqualFold(scheme, "Bearer") && idp.IsJWT(text) {
 			return g.Tokens.Authenticate(r.Context(), c, text, r.TLS)
 		}
 		hash, bad := access.HashKey(text)

@@ -16,8 +16,8 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/oneline"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/batch"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/screening/batch"
+	"gatehouse/appliance/kyc/verification/records"
 )
 
 // stallTimeout is how long a client may leave one part of a long response unread.

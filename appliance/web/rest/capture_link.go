@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/capture"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/appliance/web/envelope"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -8,9 +8,9 @@ import (
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/records"
 	"gatehouse/appliance/kyc/review"
 	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -12,7 +12,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/engine/chip"
 	"gatehouse/store/command"
 	"gatehouse/store/state"

@@ -7,7 +7,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/connector"
+	"gatehouse/appliance/kyc/verification/connector"
 )
 
 func connectorResponse(c connector.Status) api.Connector {

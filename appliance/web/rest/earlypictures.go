@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 )
 

@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/faces"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/gallery"
 	"gatehouse/engine/pack"
 	"gatehouse/engine/picture"
@@ -70,7 +70,7 @@ func (s *Server) SearchFaces(w http.ResponseWriter, r *http.Request, params api.
 }
 
 // parseProbe returns the face to search for. The form must have exactly one of "session" and "face".
-func parseProbe(in map[string][]byte) (p faces.Probe, err error) {
+func parseProbe(in map[string][]byte) (p faces.Sample, err error) {
 	if (in["session"] == nil) == (in["face"] == nil) {
 		return p, problem.New(problem.BadValue, "exactly one of face and session is required").WithField("face")
 	}
@@ -79,12 +79,12 @@ func parseProbe(in map[string][]byte) (p faces.Probe, err error) {
 			return p, problem.New(problem.BadValue, "the part %s is empty", name).WithField(name)
 		}
 	}
-	return faces.Probe{Session: string(in["session"]), Picture: in["face"]}, nil
+	return faces.Sample{Session: string(in["session"]), Picture: in["face"]}, nil
 }
 
 // parseFaceQuery validates and converts the form of a face search.
 func parseFaceQuery(in map[string][]byte) (q faces.FaceQuery, err error) {
-	if q.Probe, err = parseProbe(in); err != nil {
+	if q.Sample, err = parseProbe(in); err != nil {
 		return q, err
 	}
 	q.K, q.FPIR, q.Engine, q.Subjects, q.Blocklist = defaultCandidates, pack.DefaultFPIR, gallery.Exact, true, true

@@ -13,7 +13,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 )
 
 var metadataKeyPattern = regexp.MustCompile(`^[a-z0-9_]{1,32}$`)

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/engine/gallery"
 )
 
@@ -21,7 +21,7 @@ func TestProblemsOfAGallery(t *testing.T) {
 		kind problem.Kind
 		wait time.Duration
 	}{
-		{facesearch.ErrLoading, problem.GalleryLoading, 5 * time.Second}, {facesearch.ErrBusy, problem.Busy, 0},
+		{faces.ErrLoading, problem.GalleryLoading, 5 * time.Second}, {faces.ErrBusy, problem.Busy, 0},
 		{gallery.ErrNoGraph, problem.NoGraph, 0}, {gallery.ErrClosed, problem.Sealed, 0},
 	} {
 		p := ToProblem(fmt.Errorf("a search: %w", c.err))

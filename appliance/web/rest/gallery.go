@@ -7,7 +7,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 )
 
 func (s *Server) GetGallery(w http.ResponseWriter, r *http.Request) {
@@ -71,7 +71,7 @@ func (s *Server) VerifyGallery(w http.ResponseWriter, r *http.Request, params ap
 
 // writeGallery writes the statistics of the caller's gallery. Only the platform tenant sees the snapshot
 // index, a Raft index that reveals other tenants' activity.
-func (s *Server) writeGallery(w http.ResponseWriter, c access.Caller, code int, stats *facesearch.Stats) error {
+func (s *Server) writeGallery(w http.ResponseWriter, c access.Caller, code int, stats *faces.Stats) error {
 	platform, err := s.isPlatformTenant(c)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func (s *Server) writeGallery(w http.ResponseWriter, c access.Caller, code int, 
 	return writeJSON(w, code, out)
 }
 
-func galleryResponse(s *facesearch.Stats) api.Gallery {
+func galleryResponse(s *faces.Stats) api.Gallery {
 	out := api.Gallery{Model: s.Model, Subjects: galleryListResponse(&s.Subjects), Blocklist: galleryListResponse(&s.Blocklist),
 		SnapshotIndex: ptrOrNil(int64(s.Snapshot))}
 	if s.Applicants != nil {
@@ -96,7 +96,7 @@ func galleryResponse(s *facesearch.Stats) api.Gallery {
 	return out
 }
 
-func galleryListResponse(l *facesearch.ListStats) api.GalleryList {
+func galleryListResponse(l *faces.ListStats) api.GalleryList {
 	out := api.GalleryList{Templates: l.Templates, OtherModels: l.Others + l.Fallback, Removed: l.Removed, Segments: l.Segments, Bytes: l.Bytes,
 		Locked: l.Locked, Kernel: l.Kernel, Threshold: l.Threshold, ComparedByOtherModel: ptrOrNil(l.Fallback)}
 	if l.Graph > 0 {

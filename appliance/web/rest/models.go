@@ -16,7 +16,7 @@ import (
 	"gatehouse/appliance/base/problem"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/store/state"
 )
 
@@ -61,7 +61,7 @@ func (s *Server) ImportModels(w http.ResponseWriter, r *http.Request, params api
 // ReceivePack imports the model pack that a multipart form names or contains. The file is streamed, so it must be
 // the last part.
 func (s *Server) ReceivePack(w http.ResponseWriter, r *http.Request, c access.Caller, key *api.IdempotencyKey) error {
-	r.Body = http.MaxBytesReader(w, r.Body, modelset.MaxPackSize+FormOverhead)
+	r.Body = http.MaxBytesReader(w, r.Body, packs.MaxPackSize+FormOverhead)
 	parts, err := newFormReader(r)
 	if err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/kyc/models"
-	"gatehouse/appliance/kyc/modelset"
-	"gatehouse/appliance/kyc/rollout"
+	"gatehouse/appliance/kyc/models/packs"
+
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )
@@ -21,7 +21,7 @@ func modelsResponse(s *models.Status) api.Models {
 	for _, n := range s.Nodes {
 		one := api.ModelNode{Node: n.ID, Name: n.Name, Reachable: n.Reachable, Warning: ptrOrNil(n.Warning),
 			EarlierRelease: ptrOrNil(n.Earlier), Packs: []api.ModelLoad{}}
-		for _, l := range []modelset.LoadState{n.Active, n.Other} {
+		for _, l := range []packs.LoadState{n.Active, n.Other} {
 			if l.Name != "" {
 				one.Packs = append(one.Packs, api.ModelLoad{Pack: l.Name, Loaded: l.Loaded, Detail: ptrOrNil(l.Detail)})
 			}
@@ -70,7 +70,7 @@ func modelFacesResponse(p *state.TemplateProgress) api.ModelFaces {
 }
 
 // modelFiguresResponse returns nil if no session has been counted.
-func modelFiguresResponse(f rollout.Figures) *api.ModelFigures {
+func modelFiguresResponse(f models.Figures) *api.ModelFigures {
 	if f.Decided+f.Compared+f.Skipped+f.Errors == 0 {
 		return nil
 	}
@@ -83,7 +83,7 @@ func modelFiguresResponse(f rollout.Figures) *api.ModelFigures {
 	return out
 }
 
-func modelDryRunResponse(tenants []rollout.TenantDryRun, revision uint64) api.ModelDryRun {
+func modelDryRunResponse(tenants []models.TenantDryRun, revision uint64) api.ModelDryRun {
 	out := api.ModelDryRun{Revision: revision, Tenants: []api.ModelTenantDryRun{}}
 	for _, t := range tenants {
 		out.Tenants = append(out.Tenants, api.ModelTenantDryRun{Tenant: t.Tenant, Name: t.Name, Before: modelThresholdsResponse(t.Before),
@@ -93,8 +93,8 @@ func modelDryRunResponse(tenants []rollout.TenantDryRun, revision uint64) api.Mo
 	return out
 }
 
-func modelThresholdsResponse(t rollout.Thresholds) api.ModelThresholds {
-	convert := func(t rollout.Threshold) api.ModelThreshold {
+func modelThresholdsResponse(t models.Thresholds) api.ModelThresholds {
+	convert := func(t models.Threshold) api.ModelThreshold {
 		return api.ModelThreshold{Score: t.Score, Rate: t.Rate, Extrapolated: t.Extrapolated}
 	}
 	return api.ModelThresholds{Pack: t.Pack, Match: convert(t.Match), OtherPerson: convert(t.OtherPerson), Search: convert(t.Search)}

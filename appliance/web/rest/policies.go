@@ -7,7 +7,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/kyc/policy"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/state"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/modelset"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models/packs"
 	"gatehouse/appliance/kyc/screening"
 	"gatehouse/cluster"
 	"gatehouse/engine/face"
@@ -77,15 +77,15 @@ func ToProblem(err error) *problem.Problem {
 		return p
 	case errors.As(err, &tooLarge):
 		return problem.New(problem.TooLarge, "the body is too large").WithLimit(strconv.FormatInt(tooLarge.Limit, 10) + " bytes")
-	case errors.Is(err, facesearch.ErrLoading):
+	case errors.Is(err, faces.ErrLoading):
 		p := problem.New(problem.GalleryLoading, "searches are not possible until the whole gallery is loaded")
 		p.After = galleryRetryAfter
 		return p
-	case errors.Is(err, modelset.ErrNotLoaded), errors.Is(err, onnx.ErrClosed), errors.Is(err, face.ErrModelMismatch):
+	case errors.Is(err, packs.ErrNotLoaded), errors.Is(err, onnx.ErrClosed), errors.Is(err, face.ErrModelMismatch):
 		p := problem.New(problem.Unavailable, "the model packs have changed, and this node is not ready with the active one").WithCause(err)
 		p.After = time.Second
 		return p
-	case errors.Is(err, facesearch.ErrBusy):
+	case errors.Is(err, faces.ErrBusy):
 		return problem.New(problem.Busy, "the gallery or its graph is being built; 'gatehouse gallery stats' shows the progress")
 	case errors.Is(err, gallery.ErrNoGraph):
 		return problem.New(problem.NoGraph, "there is no graph of the subjects in memory").WithField("engine")

@@ -10,7 +10,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/retention"
+	"gatehouse/appliance/kyc/customers/retention"
 	"gatehouse/store/command"
 )
 

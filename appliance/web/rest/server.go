@@ -11,13 +11,13 @@ import (
 	"log/slog"
 	"time"
 
-	"gatehouse/appliance/account/accesstoken"
 	"gatehouse/appliance/account/admin"
+	"gatehouse/appliance/account/idp"
 	"gatehouse/appliance/account/staff"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
 	"gatehouse/appliance/kyc"
-	"gatehouse/appliance/kyc/ruleset/customer"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/appliance/ops/health"
@@ -25,8 +25,8 @@ import (
 	"gatehouse/appliance/ops/keyrotation"
 	"gatehouse/appliance/ops/membership"
 	"gatehouse/appliance/ops/reporting"
-	"gatehouse/appliance/ops/tenantexport"
-	"gatehouse/appliance/ops/tenantimport"
+	"gatehouse/appliance/ops/tenantmove"
+
 	"gatehouse/appliance/ops/tenantkey"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/appliance/ops/webhook"
@@ -64,10 +64,10 @@ type Config struct {
 	Admin    *admin.Service
 	HSM      *hsmseal.Manager
 	AuditLog *auditlog.Service
-	Imports  *tenantimport.Service
+	Imports  *tenantmove.Importer
 	Webhooks *webhook.Notifier
 	Staff    *staff.Service
-	Tokens   *accesstoken.Service
+	Tokens   *idp.Tokens
 	Backup   *archiver.Archiver
 	Tier     *tier.Service
 	Members  *membership.Service
@@ -84,7 +84,7 @@ type Config struct {
 	// Reporting produces the KYC reports and the evidence for an audit.
 	Reporting *reporting.Service
 	// TenantExports writes the exports of whole tenants.
-	TenantExports *tenantexport.Service
+	TenantExports *tenantmove.Exporter
 	// CaptureEndpoint returns the base of this node's capture links, and the certificate chain that it serves there.
 	CaptureEndpoint func() (base string, chain [][]byte, err error)
 	// AcceptSpecimens is set if the node approves specimen documents in every tenant.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/verification/session"
 )
 
 // SendSessionExport responds with the sessions that match a query, as CSV. It is for the console: programs page

@@ -6,10 +6,10 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/ruleset/customer"
-	"gatehouse/appliance/kyc/session"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/session"
 	"gatehouse/store/command"
 	"gatehouse/store/state"
 )

@@ -7,8 +7,8 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/cost"
-	"gatehouse/appliance/kyc/statistics"
+
+	"gatehouse/appliance/kyc/verification/statistics"
 )
 
 func (s *Server) GetStatistics(w http.ResponseWriter, r *http.Request, p api.GetStatisticsParams) {
@@ -79,7 +79,7 @@ func periodResponse(p statistics.Period, restricted bool) api.StatisticsPeriod {
 	return out
 }
 
-func costResponse(e *cost.Estimate, verifications uint64) *api.StatisticsCost {
+func costResponse(e *statistics.CostEstimate, verifications uint64) *api.StatisticsCost {
 	if e == nil {
 		return nil
 	}

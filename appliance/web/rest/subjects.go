@@ -7,7 +7,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/subject"
+	"gatehouse/appliance/kyc/customers"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/store/audit"
 )
@@ -63,7 +63,7 @@ func (s *Server) GetErasureCertificate(w http.ResponseWriter, r *http.Request, i
 	})
 }
 
-func (s *Server) writeCertificate(w http.ResponseWriter, k *subject.Certificate) error {
+func (s *Server) writeCertificate(w http.ResponseWriter, k *customers.Certificate) error {
 	out := api.ErasureCertificate{Subject: k.Subject, IssuedAt: k.Issued, ErasedAt: k.Erased, KeysDestroyedAt: ptrOrNil(k.Keys),
 		BackupUntil: ptrOrNil(k.Backup),
 		Complete:    k.Complete(), Nodes: erasureNodes(k, k.Nodes), Note: k.Note}
@@ -97,7 +97,7 @@ func (s *Server) writeCertificate(w http.ResponseWriter, k *subject.Certificate)
 	return writeJSON(w, http.StatusOK, out)
 }
 
-func erasureNodes(k *subject.Certificate, all []audit.NodeErasure) []api.ErasureNode {
+func erasureNodes(k *customers.Certificate, all []audit.NodeErasure) []api.ErasureNode {
 	out := []api.ErasureNode{}
 	for _, n := range all {
 		out = append(out, api.ErasureNode{Node: n.Node, Name: ptrOrNil(k.Names[n.Node]), At: ptrOrNil(n.At)})

@@ -5,7 +5,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/cost"
+	"gatehouse/appliance/kyc/verification/statistics"
 )
 
 func (s *Server) GetTariff(w http.ResponseWriter, r *http.Request) {
@@ -24,7 +24,7 @@ func (s *Server) SetTariff(w http.ResponseWriter, r *http.Request) {
 		if _, err := readJSON(r, &in); err != nil {
 			return err
 		}
-		t, err := s.Costs.SetTariff(r.Context(), c, cost.Tariff{Currency: in.Currency, ComputeHour: in.ComputeHour, StorageGBMonth: in.StorageGbMonth,
+		t, err := s.Costs.SetTariff(r.Context(), c, statistics.Tariff{Currency: in.Currency, ComputeHour: in.ComputeHour, StorageGBMonth: in.StorageGbMonth,
 			StorageMonths: in.StorageMonths, ReviewHour: in.ReviewHour, PricePerCheck: in.PricePerCheck})
 		if err != nil {
 			return err
@@ -33,7 +33,7 @@ func (s *Server) SetTariff(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-func tariffResponse(t *cost.Tariff) api.TariffStatus {
+func tariffResponse(t *statistics.Tariff) api.TariffStatus {
 	if t == nil {
 		return api.TariffStatus{}
 	}

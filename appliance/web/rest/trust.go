@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/problem"
-	"gatehouse/appliance/kyc/trust"
+	"gatehouse/appliance/kyc/policy/trust"
 )
 
 func (s *Server) GetTrust(w http.ResponseWriter, r *http.Request) {

@@ -11,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"gatehouse/appliance/workstation/dataset"
 	"gatehouse/engine"
 	"gatehouse/engine/face"
 	"gatehouse/engine/picture"
@@ -22,7 +21,7 @@ const alignedSide = 112
 
 // embedded is a picture with its template from each engine, or with the reason why it has none.
 type embedded struct {
-	dataset.Picture
+	Picture
 	digest    [sha256.Size]byte
 	isAligned bool
 	vectors   [][]float32
@@ -30,7 +29,7 @@ type embedded struct {
 }
 
 // embedAll holds only one decoded picture for each worker.
-func embedAll(ctx context.Context, set *dataset.Set, engines []*engine.Engine, progress func(done, total int)) ([]embedded, error) {
+func embedAll(ctx context.Context, set *Dataset, engines []*engine.Engine, progress func(done, total int)) ([]embedded, error) {
 	all := make([]embedded, len(set.Pictures))
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.SetLimit(engines[0].Workers())
@@ -132,7 +131,7 @@ func (r *Result) keepUsable(all []embedded) []embedded {
 		same := copies[p.digest]
 		switch {
 		case p.unusable != nil:
-			r.Unusable = append(r.Unusable, dataset.Skipped{File: p.File, Reason: p.unusable.Error()})
+			r.Unusable = append(r.Unusable, Skipped{File: p.File, Reason: p.unusable.Error()})
 		case p != same[0]:
 			r.Duplicates = append(r.Duplicates, newPair(same[0], p, 1))
 		case !slices.ContainsFunc(same, func(other *embedded) bool { return other.Person != p.Person }):

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"slices"
 
-	"gatehouse/appliance/workstation/dataset"
 	"gatehouse/engine"
 	"gatehouse/engine/calibrate"
 	"gatehouse/engine/pack"
@@ -27,7 +26,7 @@ const (
 
 // Config describes an evaluation.
 type Config struct {
-	Set *dataset.Set
+	Set *Dataset
 	// Engine's pack is evaluated. It may be a draft if Calibrate is set.
 	Engine *engine.Engine
 	// Compare, if set, holds a second pack, which is measured on the same people.
@@ -51,8 +50,8 @@ type Result struct {
 	Packs    []Measurement `json:"packs"`
 	Warnings []string      `json:"warnings"`
 
-	Unusable   []dataset.Skipped `json:"unusable"`
-	Duplicates []Pair            `json:"duplicates"`
+	Unusable   []Skipped `json:"unusable"`
+	Duplicates []Pair    `json:"duplicates"`
 	// Alike and Unlike are probable wrong labels. They stay in the rates, because removing the hardest pairs
 	// would flatter the pack.
 	Alike  []Pair `json:"alike"`
@@ -83,7 +82,7 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	for _, p := range c.Set.Pictures {
 		labels = append(labels, calibrate.Sample{Person: p.Person, Group: p.Group, Sex: p.Sex})
 	}
-	r := &Result{Unusable: append([]dataset.Skipped{}, c.Set.Skipped...), Warnings: []string{}, Duplicates: []Pair{}}
+	r := &Result{Unusable: append([]Skipped{}, c.Set.Skipped...), Warnings: []string{}, Duplicates: []Pair{}}
 	if err := checkEnoughPeople(labels, c.Calibrate); err != nil { // before the models run for minutes
 		return r, err
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"testing"
 
-	"gatehouse/appliance/workstation/dataset"
 	"gatehouse/engine"
 	"gatehouse/engine/calibrate"
 	"gatehouse/engine/enginetest"
@@ -36,7 +35,7 @@ func syntheticPictures(people, dimension int) []embedded {
 			for i := range v {
 				v[i] /= float32(math.Sqrt(squares))
 			}
-			p := dataset.Picture{File: fmt.Sprintf("%d/%d.jpg", person, n), Person: fmt.Sprint(person), Group: []string{"<b>north", "south"}[person%2]}
+			p := Picture{File: fmt.Sprintf("%d/%d.jpg", person, n), Person: fmt.Sprint(person), Group: []string{"<b>north", "south"}[person%2]}
 			all = append(all, embedded{Picture: p, vectors: [][]float32{v}})
 		}
 	}
@@ -112,9 +111,9 @@ func TestTheNumberOfPeopleInARefusalSuffices(t *testing.T) {
 
 func TestUnusableAndIdenticalFilesAreListed(t *testing.T) {
 	one, other := enginetest.Asset(t, "samples/obama.jpg"), enginetest.Asset(t, "samples/biden.jpg")
-	set := &dataset.Set{Dir: t.TempDir(), Pictures: []dataset.Picture{{File: "absent", Person: "d"}}}
+	set := &Dataset{Dir: t.TempDir(), Pictures: []Picture{{File: "absent", Person: "d"}}}
 	for i, data := range [][]byte{one, one, other, other, []byte("text")} {
-		set.Pictures = append(set.Pictures, dataset.Picture{File: fmt.Sprint(i), Person: "aabcd"[i : i+1]})
+		set.Pictures = append(set.Pictures, Picture{File: fmt.Sprint(i), Person: "aabcd"[i : i+1]})
 		if err := os.WriteFile(filepath.Join(set.Dir, fmt.Sprint(i)), data, 0o600); err != nil {
 			t.Fatal(err)
 		}

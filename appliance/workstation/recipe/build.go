@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/workstation/hub"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
@@ -22,7 +21,7 @@ type Builder struct {
 	Engine engine.Config
 	// Dir is the folder from which the recipe's relative paths start.
 	Dir      string
-	Download func(ctx context.Context, f hub.File, limit int64) ([]byte, error)
+	Download func(ctx context.Context, f HubFile, limit int64) ([]byte, error)
 }
 
 // Build returns the pack of a parsed recipe. It is a draft if the base pack's match rates do not apply to it.
@@ -132,7 +131,7 @@ func (b *Builder) addOwn(ctx context.Context, runtime *onnx.Runtime, m *Model, f
 
 func (b *Builder) fetchLicence(ctx context.Context, m *Model) (text []byte, err error) {
 	if m.Licence.HubFile != "" {
-		text, err = b.Download(ctx, hub.File{Repository: m.Hub.Repository, Revision: m.Hub.Revision, Name: m.Licence.HubFile}, MaxSize)
+		text, err = b.Download(ctx, HubFile{Repository: m.Hub.Repository, Revision: m.Hub.Revision, Name: m.Licence.HubFile}, MaxSize)
 	} else {
 		text, err = readFile(b.localPath(m.Licence.File), MaxSize)
 	}

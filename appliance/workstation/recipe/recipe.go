@@ -19,7 +19,7 @@ import (
 	"golang.org/x/text/transform"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/workstation/hub"
+
 	"gatehouse/engine/pack"
 )
 
@@ -46,8 +46,8 @@ type Model struct {
 	// Builtin is the name of a model in the base pack.
 	Builtin string `json:"builtin"`
 	// File is an ONNX file, or a folder that holds exactly one.
-	File string    `json:"file"`
-	Hub  *hub.File `json:"hub"`
+	File string   `json:"file"`
+	Hub  *HubFile `json:"hub"`
 	// Weight is a recogniser's share of the similarity, relative to the others'.
 	Weight *float64 `json:"weight"`
 

@@ -13,7 +13,6 @@ import (
 
 	"golang.org/x/text/encoding/unicode"
 
-	"gatehouse/appliance/workstation/hub"
 	"gatehouse/engine/enginetest"
 	"gatehouse/engine/onnxwriter"
 	"gatehouse/engine/pack"
@@ -56,7 +55,7 @@ func newBuilder(t *testing.T) *Builder {
 			t.Fatal(err)
 		}
 	}
-	b.Download = func(_ context.Context, f hub.File, _ int64) ([]byte, error) { return files[f.Name], nil }
+	b.Download = func(_ context.Context, f HubFile, _ int64) ([]byte, error) { return files[f.Name], nil }
 	return b
 }
 

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"gatehouse/appliance/kyc/trust"
+	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/cmd/eval/figure"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/perception"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
@@ -188,7 +188,7 @@ func newMRZMaker(ctx context.Context) (*mrzMaker, error) {
 	if err != nil {
 		return nil, err
 	}
-	font, err := gatehouse.OCRB.Open()
+	font, err := assets.OCRB.Open()
 	if err != nil {
 		return nil, err
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/document"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
@@ -130,7 +130,7 @@ func (e *evaluation) printFaults(name string, faults []string) {
 }
 
 func (e *evaluation) readDrawnCards(ctx context.Context, t *printTally) error {
-	font, err := gatehouse.OCRB.Open()
+	font, err := assets.OCRB.Open()
 	if err != nil {
 		return err
 	}

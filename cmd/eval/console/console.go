@@ -28,7 +28,7 @@ import (
 	"gatehouse/cmd/eval/past"
 	"gatehouse/cmd/eval/perception"
 	"gatehouse/store/state"
-	"gatehouse/ui/chromium"
+	"gatehouse/ui/browser"
 )
 
 // Options configures a run.
@@ -88,7 +88,7 @@ func Run(ctx context.Context, r *figure.Report, o Options) (err error) {
 		return err
 	}
 	fmt.Fprintf(r.Out, "%s, %d cores.\n\n", machine.CPUModel(), runtime.NumCPU())
-	if err := m.withNode(ctx, m.keyboardFlow); errors.Is(err, chromium.ErrMissing) {
+	if err := m.withNode(ctx, m.keyboardFlow); errors.Is(err, browser.ErrMissing) {
 		fmt.Fprintf(r.Out, "%v\n\n", err)
 		r.Skip("no-browser")
 		return nil
@@ -216,7 +216,7 @@ func (m *measurement) keyboardFlow(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	browser, stop, err := chromium.Start(trusted)
+	browser, stop, err := browser.StartChromium(trusted)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"gatehouse/cmd/eval/figure"
-	"gatehouse/ui/chromium"
+	"gatehouse/ui/browser"
 )
 
 // browserTab is the tab in which the console is open.
@@ -65,7 +65,7 @@ func (m *measurement) decide(b *browserTab) error {
 	var whole, next []float64
 	const ready = `location.pathname.startsWith("/console/cases/cas_") && document.querySelector(".decide") && [...document.images].every((i) => ` +
 		`i.complete && i.naturalWidth > 0)`
-	if err := chromedp.Do(b, chromium.Press("Enter")); err != nil {
+	if err := chromedp.Do(b, browser.Press("Enter")); err != nil {
 		return err
 	}
 	if err := b.waitFor(ready); err != nil {
@@ -77,11 +77,11 @@ func (m *measurement) decide(b *browserTab) error {
 			return err
 		}
 		begin := time.Now()
-		if err := chromedp.Do(b, chromium.Press("a", "g", "3")); err != nil {
+		if err := chromedp.Do(b, browser.Press("a", "g", "3")); err != nil {
 			return err
 		}
 		decided := time.Now()
-		if err := chromedp.Do(b, chromium.Press("Ctrl+Enter")); err != nil {
+		if err := chromedp.Do(b, browser.Press("Ctrl+Enter")); err != nil {
 			return err
 		}
 		if err := b.waitFor(`location.pathname !== "` + at + `" && document.querySelector(".decide")`); err != nil {

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/engine/picture"
 	"gatehouse/engine/specimen"
 	"gatehouse/engine/specimen/forgery"

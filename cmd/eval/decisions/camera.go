@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/engine"
 	"gatehouse/engine/document"

@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/engine/chip"
 	"gatehouse/engine/chip/testissuer"

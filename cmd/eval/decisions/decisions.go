@@ -14,11 +14,11 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/perception"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 )
 
@@ -102,7 +102,7 @@ func evaluate(ctx context.Context, r *figure.Report, o Options, declared []figur
 	if err != nil {
 		return err
 	}
-	if e.font, err = gatehouse.OCRB.Open(); err != nil {
+	if e.font, err = assets.OCRB.Open(); err != nil {
 		return err
 	}
 	if e.engine, err = perception.Open(0); err != nil {

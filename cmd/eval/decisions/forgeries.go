@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine/specimen/forgery"
 )
 

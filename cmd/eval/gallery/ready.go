@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"gatehouse/appliance"
-	"gatehouse/appliance/kyc/facesearch"
+	"gatehouse/appliance/kyc/faces"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/perception"
 	"gatehouse/engine/specimen"
@@ -101,7 +101,7 @@ type bank struct {
 	tenant  string
 	key     *keys.Tenant
 	index   uint64
-	manager *facesearch.Manager
+	manager *faces.Manager
 }
 
 func newBank(dir string) (b *bank, err error) {
@@ -226,7 +226,7 @@ func (b *bank) enrolment(vector []float32) (state.Entry, error) {
 	if err != nil {
 		return state.Entry{}, err
 	}
-	sealed, err := u.Seal(facesearch.TemplatePlace(benchModel, entry), facesearch.EncodeVector(vector))
+	sealed, err := u.Seal(faces.TemplatePlace(benchModel, entry), faces.EncodeVector(vector))
 	if err != nil {
 		return state.Entry{}, err
 	}
@@ -246,9 +246,9 @@ func (b *bank) load(ctx context.Context, rows int) (time.Duration, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return 0, err
 	}
-	b.manager = facesearch.New(facesearch.Config{State: b.state, Keys: b.keys, Dir: folder, HasSpace: func(uint64) bool { return true },
-		Spaces: func() ([]facesearch.Space, error) {
-			return []facesearch.Space{{Model: benchModel, Dimension: perception.Dimension}}, nil
+	b.manager = faces.NewManager(faces.ManagerConfig{State: b.state, Keys: b.keys, Dir: folder, HasSpace: func(uint64) bool { return true },
+		Spaces: func() ([]faces.Space, error) {
+			return []faces.Space{{Model: benchModel, Dimension: perception.Dimension}}, nil
 		},
 		Log: slog.New(slog.DiscardHandler), Rand: rand.Reader, Fatal: func(error) {},
 		Loaded: func() { loaded <- struct{}{} }})

@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"gatehouse"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/perception"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
@@ -52,7 +52,7 @@ func newStudio(ctx context.Context, e *engine.Engine) (*studio, error) {
 	if s.portrait, err = perception.Portrait(ctx, e, s.selfies[0]); err != nil {
 		return nil, err
 	}
-	s.font, err = gatehouse.OCRB.Open()
+	s.font, err = assets.OCRB.Open()
 	return s, err
 }
 

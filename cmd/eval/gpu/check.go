@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/gpu/standin"
 	"gatehouse/engine"

@@ -209,7 +209,7 @@ const (
 
 // RunSession takes a session through creation, two pictures, submission and decision. It enrols no face,
 // because a gallery decrypts every template and these random bytes would fail. The benchmarks of
-// appliance/kyc/facesearch measure gallery loading.
+// appliance/kyc/faces measure gallery loading.
 func (w *Writer) RunSession(ctx context.Context) error {
 	session, subject := NewID(id.Session), NewID(id.Subject)
 	about := func(a audit.Action) *command.Event {

@@ -8,7 +8,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/verification/measurement"
 )
 
 // DecisionWait is the longest that the API lets a caller wait for a decision.

@@ -23,16 +23,16 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"gatehouse"
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/facesearch"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/auditlog"
 	"gatehouse/cmd/eval/events"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/member"
 	"gatehouse/cmd/eval/perception"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/pack"
 	"gatehouse/store/audit"
 	"gatehouse/store/command"
@@ -141,7 +141,7 @@ func fill(ctx context.Context, progress io.Writer, data string, by Owner, outcom
 }
 
 func newDecider(m *direct, k *keys.Store, blobs addBlob, by Owner, outcome string) (*decider, error) {
-	p, err := pack.Open(gatehouse.DefaultPack.Bytes())
+	p, err := pack.Open(assets.DefaultPack.Bytes())
 	if err != nil {
 		return nil, err
 	}
@@ -305,7 +305,7 @@ func (d *decider) decision(t *events.Generator, u *keys.Subject, one string) (*c
 	if c.Result.Detail, err = u.Seal(at("detail"), detail); err != nil {
 		return nil, err
 	}
-	c.Template.Sealed, err = u.Seal(facesearch.TemplatePlace(d.model, one), facesearch.EncodeVector(vector))
+	c.Template.Sealed, err = u.Seal(faces.TemplatePlace(d.model, one), faces.EncodeVector(vector))
 	return c, err
 }
 

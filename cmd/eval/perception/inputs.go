@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"gatehouse"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/picture"
@@ -44,7 +44,7 @@ func MakeInputs(ctx context.Context, e *engine.Engine) (*Inputs, error) {
 	if err != nil {
 		return nil, err
 	}
-	font, err := gatehouse.OCRB.Open()
+	font, err := assets.OCRB.Open()
 	if err != nil {
 		return nil, err
 	}

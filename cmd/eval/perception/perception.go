@@ -3,28 +3,28 @@
 package perception
 
 import (
-	"gatehouse"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
 )
 
 // Packs returns the built-in model packs, newest first.
-func Packs() ([]*pack.Pack, error) { return pack.OpenBuiltin(gatehouse.DefaultPack.Bytes()) }
+func Packs() ([]*pack.Pack, error) { return pack.OpenBuiltin(assets.DefaultPack.Bytes()) }
 
 // Open opens the engine with the embedded files and loads all models. If workers is 0, there is one per core.
 func Open(workers int) (*engine.Engine, error) {
 	c := onnx.Config{Workers: workers}
 	for _, l := range []struct {
-		asset gatehouse.Asset
+		asset assets.Asset
 		name  string
-	}{{gatehouse.LibGCC, "libgcc_s.so.1"}, {gatehouse.LibStdCxx, "libstdc++.so.6"}, {gatehouse.ONNXRuntime, "libonnxruntime.so.1"}} {
+	}{{assets.LibGCC, "libgcc_s.so.1"}, {assets.LibStdCxx, "libstdc++.so.6"}, {assets.ONNXRuntime, "libonnxruntime.so.1"}} {
 		b, err := l.asset.Open()
 		if err != nil {
 			return nil, err
 		}
 		lib := onnx.Library{SOName: l.name, Bytes: b}
-		if l.asset == gatehouse.ONNXRuntime {
+		if l.asset == assets.ONNXRuntime {
 			c.Runtime = lib
 		} else {
 			c.Support = append(c.Support, lib)
@@ -39,7 +39,7 @@ func OpenWith(c onnx.Config) (*engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := engine.Open(engine.Config{Runtime: c, Pack: packs[0], Decoders: gatehouse.Library})
+	e, err := engine.Open(engine.Config{Runtime: c, Pack: packs[0], Decoders: assets.Library})
 	if err != nil {
 		return nil, err
 	}

@@ -44,7 +44,7 @@ func budgetFigures() []figure.Figure {
 	return append(all, figure.Goal("steps_wall_over_slowest", "ratio", 3, "<", 1.2), figure.Info("steps_wall_over_slowest_alone", "ratio", 3))
 }
 
-// The stages of a verification's two sides, as appliance/kyc/measurement times them. A side's stages are
+// The stages of a verification's two sides, as appliance/kyc/verification/measurement times them. A side's stages are
 // sequential, and add up to its whole time.
 func documentSide(ms map[string]float64) float64 {
 	return ms["decode_document"] + ms["document"] + ms["portrait"]

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/machine"
 	"gatehouse/cmd/eval/python"

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/machine"
 	"gatehouse/cmd/eval/perception"

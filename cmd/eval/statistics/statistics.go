@@ -15,9 +15,9 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/records"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/statistics"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/cmd/eval/figure"
 	"gatehouse/cmd/eval/machine"
 	"gatehouse/store/audit"

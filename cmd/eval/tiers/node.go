@@ -18,7 +18,7 @@ import (
 
 	"gatehouse/appliance/base/access"
 	"gatehouse/appliance/base/proposal"
-	"gatehouse/appliance/kyc/records"
+	"gatehouse/appliance/kyc/verification/records"
 	"gatehouse/appliance/ops/archiver"
 	"gatehouse/appliance/ops/tier"
 	"gatehouse/cmd/eval/events"

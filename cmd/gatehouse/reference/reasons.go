@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset/customer"
 	"gatehouse/appliance/kyc/review"
-	"gatehouse/appliance/kyc/ruleset"
-	"gatehouse/appliance/kyc/ruleset/customer"
 	"gatehouse/store/state"
 )
 

@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v4"
 
 	"gatehouse/appliance/base/access"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
 	"gatehouse/appliance/web/console"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/cost"
+	"gatehouse/appliance/kyc/verification/statistics"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 
@@ -56,7 +56,7 @@ func defineTariffFlags(fs *flag.FlagSet) tariffChanges {
 	changes := tariffChanges{}
 	price := func(name, usage string, field func(*api.Tariff) *float64) {
 		fs.Func(name, usage, func(text string) error {
-			v, bad := cost.ParsePrice(text)
+			v, bad := statistics.ParsePrice(text)
 			if bad != nil {
 				return errors.New(bad.Detail)
 			}
@@ -108,7 +108,7 @@ func describeTariff(s *api.TariffStatus) string {
 		return "There is no tariff, so reports have no cost. See 'gatehouse report tariff --help'.\n"
 	}
 	var w strings.Builder
-	price := func(v float64) string { return cost.FormatPrice(v) + " " + t.Currency }
+	price := func(v float64) string { return statistics.FormatPrice(v) + " " + t.Currency }
 	cli.WriteField(&w, "compute", price(t.ComputeHour)+" an hour")
 	cli.WriteField(&w, "storage", fmt.Sprintf("%s per GB and month, for %s", price(t.StorageGbMonth), cli.Plural(int(t.StorageMonths), "month")))
 	cli.WriteField(&w, "review", price(t.ReviewHour)+" an hour")

@@ -19,8 +19,8 @@ import (
 	"gatehouse/store/testtier"
 	"gatehouse/store/testwait"
 	"gatehouse/ui/browser"
-	"gatehouse/ui/chromium"
-	"gatehouse/ui/chromium/tabtest"
+
+	"gatehouse/ui/browser/tabtest"
 )
 
 // auditorTab is the verifier page in Chromium. The test fails if the page violates its own policy.
@@ -37,7 +37,7 @@ func (b auditorTab) text(selector string) string {
 func (b auditorTab) verify(focused string, texts ...string) {
 	b.t.Helper()
 	b.Run(`document.getElementById("nonce").focus()`)
-	b.Do(chromium.Press("Enter"))
+	b.Do(browser.Press("Enter"))
 	b.Until(`document.activeElement.id === "` + focused + `"`)
 	for _, text := range texts {
 		if shown := b.text("main"); !strings.Contains(shown, text) {
@@ -56,7 +56,7 @@ func (b auditorTab) download(kind, name string) (content []byte) {
 	own := tabtest.Call(b.Tab, target.GetTargetInfo, target.GetTargetInfoParams{}).TargetInfo.BrowserContextID
 	tabtest.Call(b.Tab, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", BrowserContextID: own, DownloadPath: dir})
 	b.Run(`document.getElementById("save-` + kind + `").focus()`)
-	b.Do(chromium.Press("Enter"))
+	b.Do(browser.Press("Enter"))
 	testwait.Until(b.t, func() bool {
 		content, _ = os.ReadFile(dir + "/" + name)
 		return len(content) > 0

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"syscall"
 
-	"gatehouse"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/onnx"
 	"gatehouse/installer/bundle"
 )
@@ -102,7 +102,7 @@ func restartWithLibraries(dir string) error {
 // withMissingCUDA calls use with the pack and those of its files that dir lacks or has with
 // other contents. If there are none, the pack is not needed and is not opened.
 func withMissingCUDA(pack, dir string, use func(*bundle.Bundle, []bundle.File) error) error {
-	known, err := gatehouse.CUDAPack.Open()
+	known, err := assets.CUDAPack.Open()
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"gatehouse"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 	"gatehouse/engine/onnx"
 	"gatehouse/engine/pack"
@@ -36,7 +36,7 @@ func (c *Call) EngineConfig() (engine.Config, error) { return c.engineConfig(c.O
 // NodeEngineConfig is like EngineConfig, but also returns the built-in packs, among which a node's cluster chooses.
 func (c *Call) NodeEngineConfig() (config engine.Config, builtin []*pack.Pack, err error) {
 	config, err = c.engineConfig(func() (_ *pack.Pack, err error) {
-		if builtin, err = pack.OpenBuiltin(gatehouse.DefaultPack.Bytes()); err != nil {
+		if builtin, err = pack.OpenBuiltin(assets.DefaultPack.Bytes()); err != nil {
 			return nil, fmt.Errorf("%w; copy the gatehouse binary again from its release", err)
 		}
 		if c.Models == "" {
@@ -85,7 +85,7 @@ func (c *Call) engineConfig(openPack func() (*pack.Pack, error)) (none engine.Co
 			return none, err
 		}
 	}
-	return engine.Config{Runtime: runtime, Pack: p, Decoders: gatehouse.Library}, nil
+	return engine.Config{Runtime: runtime, Pack: p, Decoders: assets.Library}, nil
 }
 
 // OpenPack opens the pack that --models names by its path or, if there is no such path, by its built-in name.
@@ -102,7 +102,7 @@ func (c *Call) OpenPack() (*pack.Pack, error) {
 		}
 		pathErr = err
 	}
-	builtin, err := pack.OpenBuiltin(gatehouse.DefaultPack.Bytes()) // verifies the models' hashes
+	builtin, err := pack.OpenBuiltin(assets.DefaultPack.Bytes()) // verifies the models' hashes
 	if err != nil {
 		return nil, withRemedy(err, "copy the gatehouse binary again from its release")
 	}
@@ -127,13 +127,13 @@ func withRemedy(err error, remedy string) error {
 func (c *Call) loadRuntimeConfig() (onnx.Config, error) {
 	cfg := onnx.Config{Workers: c.Workers, Cache: c.Build.Inferences}
 	for _, l := range []struct {
-		asset gatehouse.Asset
+		asset assets.Asset
 		name  string
 		to    func(onnx.Library)
 	}{
-		{gatehouse.LibGCC, "libgcc_s.so.1", func(l onnx.Library) { cfg.Support = append(cfg.Support, l) }},
-		{gatehouse.LibStdCxx, "libstdc++.so.6", func(l onnx.Library) { cfg.Support = append(cfg.Support, l) }},
-		{gatehouse.ONNXRuntime, "libonnxruntime.so.1", func(l onnx.Library) { cfg.Runtime = l }},
+		{assets.LibGCC, "libgcc_s.so.1", func(l onnx.Library) { cfg.Support = append(cfg.Support, l) }},
+		{assets.LibStdCxx, "libstdc++.so.6", func(l onnx.Library) { cfg.Support = append(cfg.Support, l) }},
+		{assets.ONNXRuntime, "libonnxruntime.so.1", func(l onnx.Library) { cfg.Runtime = l }},
 	} {
 		b, err := l.asset.Open()
 		if err != nil {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/engine"
 )
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/specimen"
@@ -116,7 +116,7 @@ func readPeople(ctx context.Context, c *cli.Call, dir string) (all []testPerson,
 func drawSpecimenPerson(ctx context.Context, e *engine.Engine) (p testPerson, err error) {
 	p.name = "the built-in specimen"
 	var bytes [2][]byte
-	for i, a := range []gatehouse.Asset{gatehouse.Portrait, gatehouse.Selfie} {
+	for i, a := range []assets.Asset{assets.Portrait, assets.Selfie} {
 		if bytes[i], err = a.Open(); err != nil {
 			return p, err
 		}
@@ -133,7 +133,7 @@ func drawSpecimenPerson(ctx context.Context, e *engine.Engine) (p testPerson, er
 	if err != nil {
 		return p, err
 	}
-	font, err := gatehouse.OCRB.Open()
+	font, err := assets.OCRB.Open()
 	if err != nil {
 		return p, err
 	}

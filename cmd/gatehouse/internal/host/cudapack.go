@@ -10,8 +10,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"gatehouse"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/installer"
 	"gatehouse/installer/bundle"
 	"gatehouse/installer/upgrade"
@@ -19,7 +19,7 @@ import (
 
 // ownPackSum returns the SHA-256 of the manifest of the only CUDA pack that this program accepts.
 func ownPackSum() (string, error) {
-	manifest, err := gatehouse.CUDAPack.Open()
+	manifest, err := assets.CUDAPack.Open()
 	sum := sha256.Sum256(manifest)
 	return hex.EncodeToString(sum[:]), err
 }

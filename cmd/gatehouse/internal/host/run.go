@@ -19,13 +19,13 @@ import (
 
 	"github.com/coreos/go-systemd/v22/daemon"
 
-	"gatehouse"
 	"gatehouse/appliance"
 	"gatehouse/appliance/base/egress"
 	"gatehouse/appliance/ops/auditlog/forwarding"
 	"gatehouse/appliance/ops/health"
 	"gatehouse/appliance/web/capture"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/internal/assets"
 )
 
 func RunCommand() cli.Command {
@@ -233,8 +233,9 @@ func (r *runFlags) run(ctx context.Context, c *cli.Call, args []string) error {
 			log.Error("no GPU can be added until the node restarts with a usable CUDA pack", "error", err)
 		}
 	}
+	r.config.Font = assets.Font
 	if info, ok := debug.ReadBuildInfo(); ok {
-		if r.config.SBOM, err = gatehouse.SBOM(info, c.Build.Version); err != nil {
+		if r.config.SBOM, err = assets.SBOM(info, c.Build.Version); err != nil {
 			return err
 		}
 	}

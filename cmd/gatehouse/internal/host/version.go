@@ -13,8 +13,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"gatehouse"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/onnx"
 	"gatehouse/installer/bundle"
 	commandlog "gatehouse/store/command"
@@ -102,10 +102,10 @@ func readVersions(build cli.Build) (*versions, error) {
 		return nil, err
 	}
 	v.Files["gatehouse"] = least.String()
-	for _, l := range []gatehouse.Asset{
-		gatehouse.ONNXRuntime, gatehouse.LibDe265, gatehouse.LibDav1d, gatehouse.LibOpenJP2, gatehouse.LibPDFium,
+	for _, l := range []assets.Asset{
+		assets.ONNXRuntime, assets.LibDe265, assets.LibDav1d, assets.LibOpenJP2, assets.LibPDFium,
 		// These are loaded only if the host lacks them.
-		gatehouse.LibStdCxx, gatehouse.LibGCC,
+		assets.LibStdCxx, assets.LibGCC,
 	} {
 		b, err := l.Open()
 		if err != nil {
@@ -113,13 +113,13 @@ func readVersions(build cli.Build) (*versions, error) {
 		}
 		e, err := elf.NewFile(bytes.NewReader(b))
 		if err != nil {
-			return nil, fmt.Errorf("%s %w", l, gatehouse.ErrAsset)
+			return nil, fmt.Errorf("%s %w", l, assets.ErrAsset)
 		}
 		n, err := requiredGlibc(e)
 		if err != nil {
 			return nil, err
 		}
-		if l == gatehouse.LibStdCxx {
+		if l == assets.LibStdCxx {
 			v.Libc = least.String()
 		}
 		v.Files[string(l)], least = n.String(), least.max(n)
@@ -176,7 +176,7 @@ func LicencesCommand() cli.Command {
 				if len(args) > 0 {
 					return fmt.Errorf("%w: expected no arguments", cli.ErrUsage)
 				}
-				b, err := gatehouse.ThirdParty.Open()
+				b, err := assets.ThirdParty.Open()
 				if err != nil {
 					return err
 				}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"gatehouse/appliance/api"
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/wording"
+	"gatehouse/appliance/kyc/review/wording"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
 )

@@ -5,7 +5,7 @@ import (
 	"flag"
 	"fmt"
 
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

@@ -15,7 +15,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/cmd/gatehouse/internal/local"
 	"gatehouse/engine/chip"

@@ -10,7 +10,7 @@ import (
 
 	"gatehouse/appliance/api"
 	"gatehouse/appliance/client"
-	"gatehouse/appliance/kyc/trust"
+	"gatehouse/appliance/kyc/policy/trust"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

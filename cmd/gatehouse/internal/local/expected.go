@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/measurement"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 
 	"gatehouse/appliance/base/strictyaml"
-	"gatehouse/appliance/workstation/hub"
+
 	"gatehouse/appliance/workstation/recipe"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine/pack"
@@ -110,9 +110,9 @@ type downloader struct {
 	hasFailed bool
 }
 
-func (d *downloader) get(ctx context.Context, f hub.File, limit int64) (data []byte, err error) {
+func (d *downloader) get(ctx context.Context, f recipe.HubFile, limit int64) (data []byte, err error) {
 	defer func() { d.hasFailed = err != nil }()
-	client, err := hub.New(os.Getenv)
+	client, err := recipe.NewHub(os.Getenv)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"text/tabwriter"
 
-	"gatehouse/appliance/workstation/dataset"
 	"gatehouse/appliance/workstation/evaluation"
 	"gatehouse/cmd/gatehouse/internal/cli"
 	"gatehouse/engine"
@@ -94,7 +93,7 @@ func (m *modelsEval) run(ctx context.Context, c *cli.Call, args []string) (err e
 }
 
 func (m *modelsEval) evaluate(ctx context.Context, c *cli.Call, dir string) (*evaluation.Result, error) {
-	set, err := dataset.Read(ctx, dir, m.labels)
+	set, err := evaluation.ReadDataset(ctx, dir, m.labels)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), error(&cli.InputError{File: dir, Err: err}))
 	}

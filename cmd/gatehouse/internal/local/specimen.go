@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine"
 	"gatehouse/engine/document/mrz"
 	"gatehouse/engine/face"
@@ -100,7 +100,7 @@ func (s *specimenFlags) run(ctx context.Context, c *cli.Call, args []string) err
 	if err != nil {
 		return err
 	}
-	font, err := gatehouse.OCRB.Open()
+	font, err := assets.OCRB.Open()
 	if err != nil {
 		return err
 	}

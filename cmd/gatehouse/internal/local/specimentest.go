@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gatehouse"
 	"gatehouse/cmd/gatehouse/internal/cli"
+	"gatehouse/cmd/internal/assets"
 	"gatehouse/engine/specimen"
 )
 
@@ -79,7 +79,7 @@ func runSpecimenTest(c *cli.Call, dir string, names []string) error {
 }
 
 func drawOutcome(o specimen.Outcome, file string) error {
-	font, err := gatehouse.OCRB.Open()
+	font, err := assets.OCRB.Open()
 	if err != nil {
 		return err
 	}

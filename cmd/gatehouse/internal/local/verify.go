@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"gatehouse/appliance/kyc/measurement"
-	"gatehouse/appliance/kyc/ruleset"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
 	"gatehouse/cmd/gatehouse/internal/cli"
 )
 

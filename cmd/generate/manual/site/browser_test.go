@@ -11,7 +11,7 @@ import (
 	"gatehouse/appliance/web/manualserver"
 	"gatehouse/engine/enginetest"
 	"gatehouse/store/testtier"
-	"gatehouse/ui/chromium/tabtest"
+	"gatehouse/ui/browser/tabtest"
 )
 
 // SHOTS=DIR saves screenshots.

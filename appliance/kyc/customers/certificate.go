@@ -1,0 +1,165 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"golang.org/x/mod/sumdb/note"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/store/audit"
+	"gatehouse/store/backup"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/store/state"
+)
+
+// Certificate is an erasure certificate, with the note signed by the keys of the tenant's log.
+type Certificate struct {
+	*audit.Certificate
+	Note string
+	// The fields below are not signed.
+	Names       map[string]string     // node names, keyed by node ID
+	Standbys    []string              // the IDs among Nodes that are not members of the cluster
+	FormerDisks []state.DataDirRecord // one for each of Removed
+	KeyTargets  []string              // one for each of FormerBackups; nil unless the caller administers the platform
+}
+
+// Certificate returns a certificate of what has happened to an erased subject's data.
+func (s *Service) Certificate(ctx context.Context, c access.Caller, subject string) (*Certificate, error) {
+	if err := id.Check(id.Subject, subject); err != nil {
+		return nil, problem.New(problem.NotFound, "the subject does not exist")
+	}
+	return s.issueCertificate(ctx, c, c.Tenant, subject, func(out *Certificate, v *state.View, disks []state.DataDirRecord) error {
+		return out.fill(v, c.Tenant, disks)
+	})
+}
+
+// issueCertificate has fill complete a certificate, and signs it with the keys of a log.
+func (s *Service) issueCertificate(ctx context.Context, c access.Caller, log, subject string,
+	fill func(*Certificate, *state.View, []state.DataDirRecord) error) (*Certificate, error) {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	head, err := s.store.State.Log(log).Head()
+	if err != nil {
+		return nil, err
+	}
+	disks, err := s.store.State.DataDirRecords()
+	if err != nil {
+		return nil, err
+	}
+	out := &Certificate{Certificate: &audit.Certificate{Log: head.Origin, Size: head.Size, Subject: subject, Issued: s.store.Now().UTC().Truncate(time.Second)}}
+	if err := s.store.State.View(func(v *state.View) error { return fill(out, v, disks) }); err != nil {
+		return nil, err
+	}
+	if !c.HasRole(access.PlatformAdmin) {
+		out.KeyTargets = nil
+	}
+	signers, err := s.store.Keys.Signers(head.Origin)
+	if err != nil {
+		return nil, err
+	}
+	signed, err := note.Sign(&note.Note{Text: out.Text()}, signers...)
+	out.Note = string(signed)
+	return out, err
+}
+
+func (c *Certificate) fill(v *state.View, tenant string, disks []state.DataDirRecord) error {
+	u, err := v.Subject(tenant, c.Subject)
+	if errors.Is(err, state.ErrNotFound) {
+		return problem.New(problem.NotFound, "the subject does not exist")
+	}
+	if err != nil {
+		return err
+	}
+	if u.ErasedNs == 0 {
+		return problem.New(problem.NotFound, "the person was not erased").WithAdvice("erase the person first")
+	}
+	t, err := v.TenantRecord(tenant)
+	if err != nil {
+		return err
+	}
+	c.addExports(state.ExportsHolding(t, u))
+	return c.fillErasure(v, u, disks)
+}
+
+// fillErasure says how far the destruction of an erased subject's keys has come.
+func (c *Certificate) fillErasure(v *state.View, u *command.Subject, disks []state.DataDirRecord) error {
+	c.Erased = truncateToSecond(u.ErasedNs)
+	r, err := v.RotationForErasure(u.ErasedIndex)
+	if errors.Is(err, state.ErrNotFound) || u.ErasedIndex == 0 {
+		r, err = &command.Renewal{}, nil
+	}
+	if err != nil {
+		return err
+	}
+	if r.EndedNs != 0 {
+		c.Keys = truncateToSecond(r.EndedNs)
+	}
+	c.addDisks(disks, u, r)
+	backups, err1 := v.Backups()
+	retired, err2 := v.RetiredBackups()
+	c.addBackups(backups, retired, u, r)
+	standbys, err3 := v.Standbys()
+	c.addStandbys(standbys, u, r)
+	pending, abandoned, err4 := v.TierRemains(u)
+	c.TierPending = pending
+	for _, ns := range abandoned {
+		c.FormerTiers = append(c.FormerTiers, truncateToSecond(ns))
+	}
+	return errors.Join(err1, err2, err3, err4)
+}
+
+// addDisks lists the nodes in use, and the former disks that may hold the keys of u, which the key rotation r
+// destroys.
+func (c *Certificate) addDisks(disks []state.DataDirRecord, u *command.Subject, r *command.Renewal) {
+	wiped := map[string]int64{}
+	for _, w := range r.Wiped {
+		wiped[w.Node] = w.AtNs
+	}
+	c.Names = map[string]string{}
+	for _, d := range disks {
+		at, reported := wiped[d.Node]
+		c.Names[d.Node] = d.Name
+		switch {
+		case d.UntilNs == 0 && reported:
+			c.Nodes = append(c.Nodes, audit.NodeErasure{Node: d.Node, At: truncateToSecond(at)})
+		case d.UntilNs == 0 && r.FinalNs == 0:
+			c.Nodes = append(c.Nodes, audit.NodeErasure{Node: d.Node})
+		case d.UntilNs == 0: // the node joined after the erasure was final
+		case d.UntilNs <= u.CreatedNs: // the disk left before the subject was created
+		case r.EndedNs != 0 && d.SinceNs >= r.EndedNs: // the disk was added after the keys were destroyed
+		case reported && (!d.Replaced || at <= d.UntilNs): // the wipe report is from this disk, not from its replacement
+		default:
+			c.Removed = append(c.Removed, audit.NodeErasure{Node: d.Node, At: truncateToSecond(d.UntilNs)})
+			c.FormerDisks = append(c.FormerDisks, d)
+		}
+	}
+}
+
+// addBackups records when the enabled backups are clear, and lists the former ones that may hold the keys of
+// u. Nothing expires the key copies in a backup that is no longer written.
+func (c *Certificate) addBackups(backups state.Backups, retired []*command.RetiredBackup, u *command.Subject, r *command.Renewal) {
+	if backups.Enabled() && !c.Keys.IsZero() {
+		c.Backup = c.Keys.Add(backup.KeyRetention)
+	}
+	add := func(target string, at time.Time) {
+		c.FormerBackups, c.KeyTargets = append(c.FormerBackups, at), append(c.KeyTargets, target)
+	}
+	for _, b := range retired {
+		if expired := r.EndedNs != 0 && b.RetiredNs > r.EndedNs+int64(backup.KeyRetention); b.RetiredNs > u.CreatedNs && !expired {
+			add(b.Keys, truncateToSecond(b.RetiredNs))
+		}
+	}
+	for _, b := range backups { // version 4 does not record when a backup was disabled
+		if b != nil && b.EnabledNs == 0 && !slices.ContainsFunc(retired, func(o *command.RetiredBackup) bool { return o.Keys == b.Keys }) {
+			add(b.Keys, c.Issued)
+		}
+	}
+}
+
+func truncateToSecond(ns int64) time.Time { return time.Unix(0, ns).UTC().Truncate(time.Second) }

@@ -1,0 +1,115 @@
+package customers
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"strconv"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/audit"
+	"gatehouse/store/id"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// Labels returns the names and references for one page of a list, by the given session or subject IDs. It records
+// one access in the audit log before it returns, unless it returns nothing. list is a code that names the list
+// there, such as "queue".
+//
+// Only reviewers and compliance get labels. An erased person has none, nor has one whose data is damaged: one such
+// row must not hide the list.
+func (s *Service) Labels(ctx context.Context, c access.Caller, list string, ids ...string) (map[string]records.Label, error) {
+	return s.labels(ctx, c, list, ids, false)
+}
+
+// RefreshLabels is Labels for a page that reloads itself. It records an access only if this node has not just
+// shown all these labels to the caller.
+func (s *Service) RefreshLabels(ctx context.Context, c access.Caller, list string, ids ...string) (map[string]records.Label, error) {
+	return s.labels(ctx, c, list, ids, true)
+}
+
+func (s *Service) labels(ctx context.Context, c access.Caller, list string, ids []string, refresh bool) (map[string]records.Label, error) {
+	if !maySeeNames(c) {
+		return nil, nil
+	}
+	all, err := s.readLabels(c.Tenant, ids)
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	if refresh && s.shown.hasAll(c, list, all, s.store.Now()) {
+		return all, nil
+	}
+	if err := s.discloseLabels(ctx, c, list, all); err != nil {
+		return nil, err
+	}
+	s.shown.add(c, list, all, s.store.Now())
+	return all, nil
+}
+
+func maySeeNames(c access.Caller) bool {
+	return c.HasRole(access.Reviewer) || c.HasRole(access.Compliance)
+}
+
+func (s *Service) readLabels(tenant string, ids []string) (map[string]records.Label, error) {
+	all := map[string]records.Label{}
+	for _, one := range ids {
+		switch l, err := s.label(tenant, one); {
+		case err == nil:
+			all[one] = l
+		case !isUnreadable(err):
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// discloseLabels records the access, and then removes the people who were erased meanwhile.
+func (s *Service) discloseLabels(ctx context.Context, c access.Caller, list string, all map[string]records.Label) error {
+	if err := s.auditLabels(ctx, c, list, len(all)); err != nil {
+		return err
+	}
+	return s.store.State.View(func(v *state.View) error {
+		maps.DeleteFunc(all, func(_ string, l records.Label) bool {
+			row, err := v.Subject(c.Tenant, l.Subject)
+			return err != nil || row.ErasedNs != 0
+		})
+		return nil
+	})
+}
+
+func (s *Service) label(tenant, object string) (records.Label, error) {
+	if id.Check(id.Subject, object) == nil {
+		return s.store.Label(tenant, object, "")
+	}
+	row, err := s.store.Session(tenant, object)
+	if err != nil {
+		return records.Label{}, err
+	}
+	return s.store.Label(tenant, row.Subject, row.Id)
+}
+
+// isUnreadable reports whether err concerns only one person's data, which is missing, erased or damaged.
+func isUnreadable(err error) bool {
+	return errors.Is(err, keys.ErrErased) || errors.Is(err, problem.New(problem.NotFound, "")) ||
+		errors.Is(err, problem.New(problem.SubjectErased, "")) || errors.Is(err, problem.New(problem.Damaged, ""))
+}
+
+// auditLabels records that a list showed names. Until an upgrade is finalised it uses an action that older nodes know.
+func (s *Service) auditLabels(ctx context.Context, c access.Caller, list string, shown int) error {
+	action := audit.AccessNames
+	if err := s.store.State.View(func(v *state.View) error {
+		if v.Version() < uint64(action.Since()) {
+			action = audit.AccessSubject
+		}
+		return nil
+	}); err != nil {
+		return err
+	}
+	e := proposal.Event(c, action, "tenant", c.Tenant)
+	e.Facts = map[string]string{"list": list, "shown": strconv.Itoa(shown)}
+	return s.store.Record(ctx, c, e)
+}

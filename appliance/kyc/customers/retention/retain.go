@@ -1,0 +1,167 @@
+// Package retention manages how long a bank keeps personal data: a tenant's retention periods, a preview of
+// what they would delete, and legal holds.
+//
+// The state machine does the deleting, by the time in its commands. This package must never delete anything,
+// nor show personal data before the access is in the audit log.
+package retention
+
+import (
+	"context"
+	"time"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Service manages retention periods and legal holds. It is safe for concurrent use.
+type Service struct{ store *records.Store }
+
+// New returns a service.
+func New(store *records.Store) *Service { return &Service{store} }
+
+// DefaultPeriods returns the periods that the console suggests.
+func DefaultPeriods() *command.Periods {
+	return &command.Periods{Pictures: state.DefaultMonths, Templates: state.DefaultMonths, Results: state.DefaultMonths}
+}
+
+// Retention returns the retention settings of the caller's tenant. They have no periods if nothing is deleted
+// automatically.
+func (s *Service) Retention(ctx context.Context, c access.Caller) (r *command.Retention, err error) {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	return s.LocalRetention(c)
+}
+
+// LocalRetention is like Retention, but reads this node's state and so works without a quorum.
+func (s *Service) LocalRetention(c access.Caller) (r *command.Retention, err error) {
+	err = s.store.State.View(func(v *state.View) (err error) { r, err = v.Retention(c.Tenant); return err })
+	return r, err
+}
+
+// validatePeriods returns a problem if the periods are invalid.
+func validatePeriods(p *command.Periods) error {
+	for _, one := range []struct {
+		name          string
+		months, least uint32
+	}{{"results", p.Results, state.MinResultMonths}, {"pictures", p.Pictures, 1}, {"templates", p.Templates, 1}} {
+		switch {
+		case one.months < one.least || one.months > state.MaxMonths:
+			return problem.New(problem.BadValue, "%s must be kept for %d to %d months", one.name, one.least, state.MaxMonths).WithField(one.name)
+		case one.months > p.Results:
+			return problem.New(problem.BadValue, "%s cannot be kept longer than results", one.name).WithField(one.name)
+		}
+	}
+	return nil
+}
+
+// Propose proposes new periods. They apply at once if nothing would be deleted sooner. Otherwise they need
+// four-eyes approval and a day's wait.
+func (s *Service) Propose(ctx context.Context, c access.Caller, p *command.Periods) (*command.Retention, error) {
+	return s.proposeChange(ctx, c, audit.ConfigPropose, &command.SetRetention{Periods: p}, nil)
+}
+
+// Approve approves another person's proposal, which must have exactly these periods.
+func (s *Service) Approve(ctx context.Context, c access.Caller, p *command.Periods, idem *proposal.Idempotency) (*command.Retention, error) {
+	return s.proposeChange(ctx, c, audit.ConfigApprove, &command.SetRetention{Periods: p, Approve: true}, idem)
+}
+
+// Withdraw withdraws a proposal, even an approved one, that has not taken effect yet.
+func (s *Service) Withdraw(ctx context.Context, c access.Caller, idem *proposal.Idempotency) (*command.Retention, error) {
+	return s.proposeChange(ctx, c, audit.ConfigReject, &command.SetRetention{Withdraw: true}, idem)
+}
+
+func (s *Service) proposeChange(ctx context.Context, c access.Caller, what audit.Action, p *command.SetRetention,
+	idem *proposal.Idempotency) (*command.Retention, error) {
+	e := proposal.Event(c, what, "retention", c.Tenant)
+	if p.Periods != nil {
+		if c.Test == state.LoadTestTenant {
+			return nil, problem.New(problem.Forbidden, "a load-test tenant cannot have retention periods: its sessions are deleted automatically").
+				WithAdvice("set the periods in a real tenant, or try them in a tenant for specimens")
+		}
+		if err := validatePeriods(p.Periods); err != nil {
+			return nil, err
+		}
+		e.Facts = state.PeriodFacts(p.Periods)
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_SET_RETENTION, p, idem, e)
+	if state.Refusal(a.GetRefusal()) == state.SamePerson {
+		return nil, problem.New(problem.SecondPerson, "you have proposed these periods yourself").WithAdvice("have another person approve them")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.Retention(ctx, c)
+}
+
+// Query holds the parameters of a deletion preview.
+type Query struct {
+	Periods *command.Periods // nil means the active periods, or else the defaults
+	Until   time.Time        // zero means now
+	After   string           // Next of the previous page
+}
+
+// Preview is one page of the data that would be deleted.
+type Preview struct {
+	Periods  *command.Periods
+	Until    time.Time
+	Subjects []state.ExpiringSubject
+	Next     string // empty on the last page
+}
+
+// Preview returns what would be deleted by q.Until, and deletes nothing. A page may be short or empty,
+// because each scans a bounded number of subjects.
+func (s *Service) Preview(ctx context.Context, c access.Caller, q Query) (*Preview, error) {
+	if q.Periods != nil {
+		if err := validatePeriods(q.Periods); err != nil {
+			return nil, err
+		}
+	}
+	r, err := s.Retention(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	p := &Preview{Periods: q.Periods, Until: q.Until}
+	if p.Periods == nil {
+		p.Periods = r.Periods
+	}
+	if p.Periods == nil {
+		p.Periods = DefaultPeriods()
+	}
+	if p.Until.IsZero() {
+		p.Until = s.store.Now()
+	}
+	err = s.store.State.View(func(v *state.View) (err error) {
+		p.Subjects, p.Next, err = v.ExpiringSubjects(c.Tenant, p.Periods, p.Until.UnixNano(), q.After)
+		return err
+	})
+	return p, err
+}
+
+// SetRelationship records whether a person is a current or former customer, and returns the effective time.
+// Only compliance may set since, because backdating can make data due for deletion at once.
+func (s *Service) SetRelationship(ctx context.Context, c access.Caller, subject, is string, since time.Time) (time.Time, error) {
+	now := s.store.Now()
+	switch {
+	case is != state.RelationshipActive && is != state.RelationshipEnded:
+		return since, problem.New(problem.BadValue, "state must be %s or %s", state.RelationshipActive, state.RelationshipEnded).WithField("state")
+	case since.IsZero():
+		since = now
+	case since.After(now) || since.Year() < 1970:
+		return since, problem.New(problem.BadValue, "since must not be in the future, nor before 1970").WithField("since")
+	case !c.HasRole(access.Compliance):
+		return since, problem.New(problem.Forbidden,
+			"setting since requires the role compliance").WithField("since").WithAdvice("leave it out to use the current time")
+	}
+	e := proposal.Event(c, audit.SubjectRelationship, "subject", subject)
+	e.Subject, e.Reason = subject, is
+	e.Facts = map[string]string{"since": since.UTC().Format(time.DateOnly)}
+	_, err := s.store.Propose(ctx, c, command.Type_SET_RELATIONSHIP,
+		&command.SetRelationship{Subject: subject, Relationship: is, SinceNs: since.UnixNano()}, nil, e)
+	return since, err
+}

@@ -1,0 +1,169 @@
+package models
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
+	"gatehouse/store/command"
+	"gatehouse/store/keys"
+	"gatehouse/store/state"
+)
+
+// sameFace is the similarity above which a template was computed from this very picture. Another release may align the
+// face a little differently; another picture of the same person rarely comes this close.
+const sameFace = 0.9
+
+// recomputeFace returns the templates that a face lacks, or none if it has no picture. An error means that it must be
+// tried again.
+func (s *Recomputer) recomputeFace(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (out *command.Recomputed, err error) {
+	defer func() {
+		if p := recover(); p != nil { // a pack on trial must not stop the leader
+			out, err = nil, fmt.Errorf("the models panicked: %T", p)
+		}
+	}()
+	out = &command.Recomputed{Enrolled: f.Index}
+	if out.Templates, err = s.missingTemplates(ctx, set, tenant, f); err != nil && !isGone(err) {
+		return nil, err
+	}
+	return out, nil
+}
+
+// isGone reports whether an error means that a picture will never be readable again.
+func isGone(err error) bool {
+	var p *problem.Problem
+	return errors.Is(err, state.ErrNotFound) || errors.Is(err, keys.ErrErased) || picture.IsRefusal(err) ||
+		errors.As(err, &p) && (p.Kind == problem.NotFound || p.Kind == problem.SubjectErased || p.Kind == problem.Damaged)
+}
+
+func (s *Recomputer) missingTemplates(ctx context.Context, set *packs.Set, tenant *command.Tenant, f state.WaitingFace) (all []*command.Embedding, err error) {
+	u, err := s.Store.SubjectKey(tenant.Id, f.Subject)
+	if err != nil {
+		return nil, err
+	}
+	from, err := s.findSource(tenant.Id, f)
+	if err != nil {
+		return nil, err
+	}
+	embed := func(p *packs.Pack) (face.Template, error) {
+		return s.Verifier.WithEngine(p.Engine).SimulatedFace(from.session.Id)
+	}
+	if tenant.Test != state.SpecimenTenant {
+		selfie, found, err := s.findFace(ctx, set, u, f, from)
+		if found == nil || err != nil {
+			return nil, err
+		}
+		embed = func(p *packs.Pack) (face.Template, error) { return p.Faces.Embed(ctx, selfie, found) }
+	}
+	for _, p := range []*packs.Pack{set.Active, set.Other} {
+		if state.HasModel(f.Enrolment, p.Model()) {
+			continue
+		}
+		t, err := embed(p)
+		if err != nil { // the pack's fault, so nothing in it may count as a missing picture
+			return nil, fmt.Errorf("model pack %s: %v", p.Ref.Name, err)
+		}
+		e, err := faces.SealEmbedding(u, f.Id, t)
+		if clear(t.Vector); err != nil {
+			return nil, err
+		}
+		all = append(all, e)
+	}
+	return all, nil
+}
+
+// source is the session that a face comes from.
+type source struct {
+	session *command.Session
+	selfies []*command.Evidence // the newest first
+	retaken bool                // a reviewer has asked for other pictures, so the template may be of any selfie, or of none that is left
+}
+
+// findSource returns a face's own session, or the one that a blocklist entry was made from. Error: state.ErrNotFound.
+func (s *Recomputer) findSource(tenant string, f state.WaitingFace) (from source, err error) {
+	err = s.Store.State.View(func(v *state.View) (err error) {
+		id := f.Id
+		if f.List == state.FaceListBlocklist {
+			entry, err := v.BlocklistEntry(tenant, id)
+			if err != nil {
+				return err
+			}
+			id = entry.Session
+		}
+		if from.session, err = v.Session(tenant, id); err != nil {
+			return err
+		}
+		c, err := v.Case(tenant, id)
+		if err != nil && !errors.Is(err, state.ErrNotFound) {
+			return err
+		}
+		for _, e := range slices.Backward(slices.Concat(c.GetEarlier(), from.session.Evidence)) {
+			if e.Slot == state.SlotSelfie {
+				from.selfies = append(from.selfies, e)
+			}
+		}
+		from.retaken = slices.ContainsFunc(c.GetSteps(), func(s *command.Step) bool { return s.Action == state.StepRetake })
+		return nil
+	})
+	return from, err
+}
+
+// findFace returns the selfie and the face that the stored template was computed from, or nil. That is the only face of the
+// only selfie, almost always. Otherwise it is the one that gives the same template again.
+func (s *Recomputer) findFace(ctx context.Context, set *packs.Set, u *keys.Subject, f state.WaitingFace, from source) (*picture.Picture, *face.Face, error) {
+	original := set.Active
+	if !state.HasModel(f.Enrolment, original.Model()) && state.HasModel(f.Enrolment, set.Other.Model()) {
+		original = set.Other
+	}
+	// A template of a third model, or a damaged one, cannot be checked. The largest face of the newest selfie stands in.
+	stored, _ := faces.OpenTemplate(u, f.Template, original.Model(), int(original.Ref.Dimension))
+	defer clear(stored.Vector)
+	for _, e := range from.selfies {
+		p, found, err := s.detectFaces(ctx, original, from.session, e)
+		if err != nil && !isGone(err) {
+			return nil, nil, err
+		}
+		if len(found) > 0 && stored.Vector == nil || len(found) == 1 && !from.retaken {
+			return p, &found[0], nil
+		}
+		for i := range found {
+			t, err := original.Faces.Embed(ctx, p, &found[i])
+			if err != nil {
+				return nil, nil, err
+			}
+			if c, err := original.Faces.Compare(stored, t); err != nil || c.Similarity >= sameFace {
+				return p, &found[i], err
+			}
+		}
+	}
+	return nil, nil, nil
+}
+
+// detectFaces returns a stored selfie and its faces that can be aligned, the largest first.
+func (s *Recomputer) detectFaces(ctx context.Context, by *packs.Pack, row *command.Session, e *command.Evidence) (*picture.Picture, []face.Face, error) {
+	size := min(e.Size, records.MaxEvidence())
+	if err := s.Store.Memory.Acquire(ctx, size); err != nil {
+		return nil, nil, err
+	}
+	defer s.Store.Memory.Release(size)
+	data, err := s.Store.ReadEvidence(ctx, row, e)
+	if err != nil {
+		return nil, nil, err
+	}
+	p, err := by.Decode(ctx, data)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := by.Faces.Detect(ctx, p)
+	return p, slices.DeleteFunc(found, func(f face.Face) bool {
+		_, err := f.Align(p)
+		return err != nil
+	}), err
+}

@@ -1,0 +1,265 @@
+package models_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"gatehouse/appliance/appliancetest"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/kyctest"
+	"gatehouse/appliance/kyc/models"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/cluster/replica"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
+	"gatehouse/engine/specimen"
+	"gatehouse/store/blob"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/store/state"
+)
+
+// bank is a tenant with stored selfies, and two packs.
+type bank struct {
+	*kyctest.Cluster
+	t        testing.TB
+	set      *packs.Set
+	verifier *measurement.Verifier
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func newBank(t testing.TB) *bank {
+	e := enginetest.Cached(t)
+	set := packs.Fixed(e)
+	set.Other = packs.Fixed(enginetest.SecondSpace(t, e)).Active
+	set.Other.Ref.Name, set.Row.Other = "second", set.Other.Ref
+	return &bank{kyctest.New(t), t, set, measurement.New(e, must(ruleset.Default()), time.Now)}
+}
+
+func (b *bank) service(stats func() jobs.Stats) *models.Recomputer {
+	return models.NewRecomputer(models.RecomputerConfig{Store: b.Store, Models: b.set, Verifier: b.verifier, Jobs: stats})
+}
+
+func (b *bank) importPack() {
+	b.Do(command.Type_IMPORT_PACK, "", &command.ImportPack{Pack: b.set.Other.Ref, Active: b.set.Active.Ref})
+}
+
+// embed returns a pack's template of the n-th largest face of a picture.
+func (b *bank) embed(by *packs.Pack, data []byte, n int) face.Template {
+	p := must(by.Decode(b.t.Context(), data))
+	return must(by.Faces.Embed(b.t.Context(), p, &must(by.Faces.Detect(b.t.Context(), p))[n]))
+}
+
+// enrol stores an approved session with a selfie and a template.
+func (b *bank) enrol(selfie []byte, t face.Template) *command.Session {
+	session := b.Store.NewID(id.Session)
+	u := b.CreateSession(b.Store.NewID(id.Subject), session)
+	for slot, data := range map[string][]byte{"selfie": selfie, "document_front": []byte("unused")} {
+		e := &command.Evidence{Id: b.Store.NewID(id.Evidence), Slot: slot, Class: "image/jpeg"}
+		ref := must(b.Store.Copies.Put(b.t.Context(), u, records.BlobHeader(b.Session(session), e), bytes.NewReader(data), 1<<24))
+		e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
+		b.Do(command.Type_ADD_EVIDENCE, kyctest.Bank, &command.AddEvidence{Session: session, Evidence: e})
+	}
+	b.Do(command.Type_SUBMIT, kyctest.Bank, &command.Submit{Session: session, Node: b.Store.Node})
+	b.Do(command.Type_COMPLETE, kyctest.Bank, &command.Complete{Session: session, Attempt: 1, Outcome: state.Approved, Searched: 1 << 62,
+		Result: &command.Result{Session: session}, Template: must(faces.SealTemplates(u, session, t, face.Template{}))})
+	return b.Session(session)
+}
+
+// block blocks a face from a session, or from a picture if session is empty.
+func (b *bank) block(session string, t face.Template) (entry, subject string) {
+	entry, subject = b.Store.NewID(id.Block), b.Store.NewID(id.Subject)
+	u, wrapped, err := must(b.Store.TenantKey(kyctest.Bank)).NewSubject(subject)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.Do(command.Type_BLOCK, kyctest.Bank, &command.Block{Blocked: &command.Blocked{Id: entry, Tenant: kyctest.Bank, Subject: subject, Session: session},
+		Subject: &command.Subject{Id: subject, Tenant: kyctest.Bank, Key: wrapped}, Template: must(faces.SealTemplates(u, entry, t, face.Template{}))})
+	return entry, subject
+}
+
+func (b *bank) progress() (p *state.TemplateProgress) {
+	if err := b.Store.State.View(func(v *state.View) (err error) { p, _, err = v.TemplateProgress(); return err }); err != nil {
+		b.t.Fatal(err)
+	}
+	return p
+}
+
+// wantTemplate checks that a stored face has exactly this template of a pack.
+func (b *bank) wantTemplate(of, subject string, by *packs.Pack, want face.Template) {
+	b.t.Helper()
+	var row *command.Template
+	if err := b.Store.State.View(func(v *state.View) (err error) { row, err = v.Template(kyctest.Bank, of); return err }); err != nil {
+		b.t.Fatal(err)
+	}
+	got := must(faces.OpenTemplate(must(b.Store.SubjectKey(kyctest.Bank, subject)), row, by.Model(), int(by.Ref.Dimension)))
+	if c, err := by.Faces.Compare(got, want); err != nil || c.Similarity < 0.9999 {
+		b.t.Errorf("%s by %s: similarity %g, %v", of, by.Ref.Name, c.Similarity, err)
+	}
+}
+
+func selfieBlob(s *command.Session) string {
+	return s.Evidence[slices.IndexFunc(s.Evidence, func(e *command.Evidence) bool { return e.Slot == "selfie" })].Blob
+}
+
+// sideBySide returns one JPEG that shows two pictures.
+func sideBySide(t testing.TB, assets ...string) []byte {
+	const side = 500
+	both := picture.New(2*side, side)
+	for i, name := range assets {
+		p := appliancetest.Portrait(t, name).FitWithin(side)
+		for y := range p.Height {
+			copy(both.Pix[3*(y*both.Width+i*side):], p.Pix[3*y*p.Width:][:3*p.Width])
+		}
+	}
+	var out bytes.Buffer
+	if err := specimen.WriteJPEG(&out, both, 92); err != nil {
+		t.Fatal(err)
+	}
+	return out.Bytes()
+}
+
+// unreachable hides one blob, as if the only node that has it were down.
+type unreachable struct {
+	records.ReplicatedBlobs
+	name string
+}
+
+func (u *unreachable) Open(ctx context.Context, key blob.Key, h blob.Header, name string) (*replica.Reader, error) {
+	if name == u.name {
+		return nil, replica.ErrUnreached
+	}
+	return u.ReplicatedBlobs.Open(ctx, key, h, name)
+}
+
+func TestRecompute(t *testing.T) {
+	b := newBank(t)
+	old, next := b.set.Active, b.set.Other
+	selfie, pair := enginetest.Asset(t, "samples/obama2.jpg"), sideBySide(t, "samples/obama.jpg", "samples/biden.jpg")
+	template := b.embed(old, selfie, 0)
+	plain := b.enrol(selfie, template)
+	away := b.enrol(selfie, template)
+	smaller := b.enrol(pair, b.embed(old, pair, 1))
+	foreign := b.enrol(selfie, face.Template{Model: "third", Vector: []float32{1}})
+	entry, entrySubject := b.block(plain.Id, template)
+	b.block("", template)
+	b.enrol([]byte("no picture"), template)
+	if err := b.Store.Blobs.Remove(selfieBlob(b.enrol(selfie, template))); err != nil {
+		t.Fatal(err)
+	}
+	b.importPack()
+
+	copies := &unreachable{b.Store.Copies, selfieBlob(away)}
+	b.Store.Copies = copies
+	s := b.service(func() jobs.Stats { return jobs.Stats{} })
+	start := b.Now()
+	must(s.Estimate())
+	for _, wantMoved := range []bool{true, false} {
+		if moved, err := s.Step(t.Context()); moved != wantMoved || !errors.Is(err, replica.ErrUnreached) || b.progress().Waiting != 7 {
+			t.Fatalf("with a picture out of reach: %v, %v, %+v", moved, err, b.progress())
+		}
+	}
+	b.Advance(2 * time.Second)
+	if e := must(s.Estimate()); e.PerSecond != 0.5 || e.End.Sub(start) != 17*time.Second {
+		t.Errorf("after one face of eight in two seconds: %+v", e)
+	}
+
+	copies.name = ""
+	for s = b.service(func() jobs.Stats { return jobs.Stats{} }); must(s.Step(t.Context())); { // as another leader
+	}
+	if p := b.progress(); *p != (state.TemplateProgress{Faces: 8, Done: 5, WithoutPicture: 3, BlockedWithoutPicture: 1}) {
+		t.Errorf("%+v", p)
+	}
+	want := b.embed(next, selfie, 0)
+	for _, row := range []*command.Session{plain, away, foreign} {
+		b.wantTemplate(row.Id, row.Subject, next, want)
+		b.wantTemplate(row.Id, row.Subject, old, template)
+	}
+	b.wantTemplate(entry, entrySubject, next, want)
+	b.wantTemplate(smaller.Id, smaller.Subject, next, b.embed(next, pair, 1))
+}
+
+func processCPU(b *testing.B) time.Duration {
+	var u syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+}
+
+// BenchmarkSlowdown runs verifications back to back, in turns with and without a recomputation, and reports how much
+// more time and CPU time they take with it. Run it with -benchtime 8x.
+func BenchmarkSlowdown(b *testing.B) {
+	const perTurn = 6
+	bank, in := newBank(b), appliancetest.Evidence(b)
+	template := bank.embed(bank.set.Active, in.Selfie, 0)
+	for range 200 {
+		bank.enrol(in.Selfie, template)
+	}
+	bank.importPack()
+	verify := func() {
+		must(bank.verifier.Verify(b.Context(), measurement.Evidence{Document: in.Document, Selfie: in.Selfie}))
+	}
+	verify()
+	// The service sees a busy node throughout. Between its turns it is held where it asks for the jobs.
+	var held sync.RWMutex
+	s := bank.service(func() jobs.Stats {
+		held.RLock()
+		defer held.RUnlock()
+		return jobs.Stats{Running: 1}
+	})
+	ctx, stop := context.WithCancel(b.Context())
+	var running sync.WaitGroup
+	running.Go(func() { s.Run(ctx, func() bool { return true }) })
+	var wall, cpu [2]time.Duration
+	for b.Loop() {
+		held.Lock()
+		for with := range 2 {
+			start, used := time.Now(), processCPU(b)
+			for range perTurn {
+				verify()
+			}
+			wall[with], cpu[with] = wall[with]+time.Since(start), cpu[with]+processCPU(b)-used
+			if with == 0 {
+				held.Unlock()
+			}
+		}
+	}
+	stop()
+	running.Wait()
+	b.ReportMetric(100*(float64(wall[1])/float64(wall[0])-1), "%time")
+	b.ReportMetric(100*(float64(cpu[1])/float64(cpu[0])-1), "%cpu")
+	b.ReportMetric(float64(bank.progress().Done)/wall[1].Seconds(), "faces/s")
+}
+
+// BenchmarkIdle measures the recomputation of one face on an idle node.
+func BenchmarkIdle(b *testing.B) {
+	bank, selfie := newBank(b), enginetest.Asset(b, "samples/obama2.jpg")
+	template := bank.embed(bank.set.Active, selfie, 0)
+	for range b.N {
+		bank.enrol(selfie, template)
+	}
+	bank.importPack()
+	s, used := bank.service(func() jobs.Stats { return jobs.Stats{} }), processCPU(b)
+	b.ResetTimer()
+	for must(s.Step(b.Context())) {
+	}
+	b.ReportMetric(float64((processCPU(b)-used).Milliseconds())/float64(b.N), "cpu-ms/face")
+}

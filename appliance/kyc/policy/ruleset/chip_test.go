@@ -1,0 +1,42 @@
+package ruleset_test
+
+import (
+	"testing"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine"
+)
+
+func TestChipRulesHoldBesideAnySet(t *testing.T) {
+	for name, rules := range map[string]*ruleset.Rules{"default": standard(t), "copied": copiedSet(t)} {
+		for signal, code := range map[string]string{ruleset.ChipAuthentic: "chip.invalid", ruleset.ChipOriginal: "chip.copy",
+			ruleset.ChipData: "chip.other_document", ruleset.ChipPortrait: "chip.other_person", ruleset.ChipRequired: "chip.required"} {
+			d := decided(t, rules, failing(signal))
+			if reasons(d) != "review "+code || ruleset.RevealsSuspicion(d.Reasons[0].Signal) == (signal == ruleset.ChipRequired) {
+				t.Errorf("%s, %s: %+v", name, signal, d.Reasons)
+			}
+		}
+		for status, want := range map[engine.Status]string{engine.Passed: "review chip.not_compared", engine.Unavailable: ""} {
+			if got := reasons(decided(t, rules, append(failing(), engine.Signal{Name: ruleset.ChipAuthentic, Status: status}))); got != want {
+				t.Errorf("%s, authenticity %s and nothing compared: %q", name, status, got)
+			}
+		}
+	}
+}
+
+// A dry run passes in the signals of a past decision, whose requirement must give way to the policy's.
+func TestChipRequirementFollowsThePolicy(t *testing.T) {
+	p := &ruleset.Policy{Rules: standard(t), Admission: ruleset.Admission{RequiresChip: func(_, issuer string) bool { return issuer == "AUT" }}}
+	adult := 35
+	for _, c := range []struct {
+		issuer string
+		chip   engine.Status
+		want   string
+	}{{"AUT", engine.Passed, ""}, {"AUT", engine.Unavailable, "review chip.required"}, {"DEU", engine.Unavailable, ""}} {
+		past := append(failing(ruleset.ChipRequired), engine.Signal{Name: ruleset.Chip, Status: c.chip})
+		now := p.Reevaluate(past, ruleset.Attributes{Age: &adult, DocumentType: "passport", Issuer: c.issuer})
+		if got := reasons(decided(t, p.Rules, now)); got != c.want {
+			t.Errorf("%+v: %q", c, got)
+		}
+	}
+}

@@ -1,0 +1,20 @@
+package ruleset_test
+
+import (
+	"testing"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine"
+)
+
+// No rule set approves a customer who was not screened at all; an outdated list is its own choice.
+func TestUnscreenedIsNeverAccepted(t *testing.T) {
+	lenient := compiled(t, bands)
+	for note, want := range map[string]ruleset.Outcome{ruleset.NoName: ruleset.Review, ruleset.ListsUnloaded: ruleset.Review,
+		"the list is old": ruleset.Accepted} {
+		d := decided(t, lenient, append(signals(nil), engine.Signal{Name: ruleset.NoHit, Status: engine.Unavailable, Note: note}))
+		if d.Outcome != want || want == ruleset.Review && d.Reasons[0].Code != "screening.not_searched" {
+			t.Errorf("%s: %+v", note, d)
+		}
+	}
+}

@@ -1,0 +1,29 @@
+package wording_test
+
+import (
+	"testing"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/review"
+	"gatehouse/appliance/kyc/review/wording"
+)
+
+func TestSentenceKeepsIdentifiers(t *testing.T) {
+	for text, want := range map[string]string{"minimum_age is wrong": "minimum_age is wrong.", "set minimum_age": "Set minimum_age."} {
+		if got := wording.Sentence(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestEveryBuiltInReasonHasALabel(t *testing.T) {
+	rules, err := ruleset.Default()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for code := range rules.Texts() {
+		if review.ShortReason(code) == code {
+			t.Errorf("%s has no label", code)
+		}
+	}
+}

@@ -1,0 +1,141 @@
+// Package batch screens a file of customers who were not verified here, and keeps them under monitoring.
+//
+// The file stays in memory and is checked completely before anything is stored. Its rows are then screened,
+// enrolled and answered page by page. Enrolment can be repeated without effect, so sending a file again
+// resumes an interrupted run.
+package batch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"golang.org/x/sync/semaphore"
+	"golang.org/x/text/unicode/norm"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/screening/list"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/store/state"
+)
+
+const (
+	// MaxFile is the size limit of a file in bytes. It allows 268 for each of list.MaxCustomers rows.
+	MaxFile = 256 << 20
+	// maxRuns limits the files that a node holds in memory.
+	maxRuns = 2
+)
+
+// Service screens files and ends monitoring. It is safe for concurrent use.
+type Service struct {
+	store     *records.Store
+	screening *screening.Service
+	runs      *semaphore.Weighted
+	// cores is shared by all runs, so that together they leave half of the cores to verifications.
+	cores *semaphore.Weighted
+}
+
+// New returns a service.
+func New(store *records.Store, lists *screening.Service) *Service {
+	return &Service{store: store, screening: lists, runs: semaphore.NewWeighted(maxRuns), cores: semaphore.NewWeighted(int64(workers()))}
+}
+
+// Read reads and checks a file. The caller must close the run.
+func (s *Service) Read(ctx context.Context, c access.Caller, name string, file io.Reader) (_ *Run, err error) {
+	if !s.runs.TryAcquire(1) {
+		return nil, problem.New(problem.Busy, "this node is already screening %d files", maxRuns).WithAdvice("wait until one is done, or use another node")
+	}
+	defer func() {
+		if err != nil {
+			s.runs.Release(1)
+		}
+	}()
+	content, err := io.ReadAll(io.LimitReader(file, MaxFile+1))
+	if err != nil {
+		return nil, err
+	}
+	if len(content) > MaxFile {
+		return nil, problem.New(problem.TooLarge, "the file is too large").WithField("file").WithLimit(fmt.Sprintf("%d bytes", MaxFile)).
+			WithAdvice("remove the columns that screening does not need, or split the file")
+	}
+	read, err := list.ReadCustomers(ctx, name, content, s.store.Now())
+	if wrong := (*list.Error)(nil); errors.As(err, &wrong) {
+		return nil, fileProblem(wrong)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &Run{s: s, caller: c, name: name, customers: read.Customers, columns: read.Columns}, nil
+}
+
+func fileProblem(e *list.Error) error {
+	return problem.New(problem.BadDocument, "%v", e).WithField("file").WithAdvice("correct the file and send it again; nothing was screened or stored")
+}
+
+// checkReferences refuses two different rows with one reference, of which only the later would be monitored.
+func checkReferences(name string, customers []list.Customer) error {
+	first := make(map[string]*list.Customer, len(customers))
+	for i := range customers {
+		c := &customers[i]
+		if c.Reference == "" {
+			continue
+		}
+		reference := norm.NFC.String(c.Reference)
+		if earlier := first[reference]; earlier == nil {
+			first[reference] = c
+		} else if !sameQuery(queryOf(earlier), queryOf(c)) || !slices.Equal(earlier.Parties, c.Parties) {
+			return fileProblem(&list.Error{File: name, Line: c.Line,
+				Err: fmt.Errorf("line %d has the reference %.40q too, with other data: keep one row, and put further names into a column aliases",
+					earlier.Line, c.Reference)})
+		}
+	}
+	return nil
+}
+
+// End ends the monitoring of a customer, and returns the monitoring record.
+func (s *Service) End(ctx context.Context, c access.Caller, subject string) (*command.Session, error) {
+	if id.Check(id.Subject, subject) != nil {
+		return nil, problem.New(problem.NotFound, "the subject does not exist").
+			WithAdvice("give the id from the column subject of the result, which begins with sub_, or use 'gatehouse customers unmonitor --subject-ref-file'")
+	}
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, err
+	}
+	if _, err := s.store.SubjectKey(c.Tenant, subject); err != nil {
+		return nil, err
+	}
+	var all []*command.Session
+	err := s.store.State.View(func(v *state.View) error {
+		for _, one := range slices.Concat([]string{subject}, v.LinkedSubjects(c.Tenant, subject)) {
+			record, err := v.MonitoringRecord(c.Tenant, one)
+			if err == nil {
+				all = append(all, record)
+			} else if !errors.Is(err, state.ErrNotFound) {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if len(all) == 0 {
+		return nil, problem.New(problem.NotFound, "the customer was never put under monitoring from a file")
+	}
+	for _, record := range all {
+		e := proposal.Event(c, audit.MonitoringEnd, "session", record.Id)
+		e.Subject = record.Subject
+		if _, err := s.store.Propose(ctx, c, command.Type_END_MONITORING, &command.EndMonitoring{Session: record.Id}, nil, e); err != nil {
+			return nil, err
+		}
+	}
+	return s.store.Session(c.Tenant, all[0].Id)
+}

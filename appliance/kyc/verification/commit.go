@@ -1,0 +1,163 @@
+package verification
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/appliance/kyc/verification/statistics"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// commit proposes the decision and adds the face to this node's galleries. If some pictures
+// cannot be judged it asks for new ones instead; then nothing is decided and nobody is enrolled.
+func (p *Pipeline) commit(ctx context.Context, v *verification) (err error) {
+	var askForBack bool
+	if err := p.store.State.View(func(s *state.View) error { askForBack = s.SupportsExpectedIdentity(); return nil }); err != nil {
+		return err
+	}
+	if again := neededRetakes(v.session, v.result, askForBack); len(again) > 0 {
+		err = p.requestRetakes(ctx, v.caller, v.session, again, time.Since(v.started), v.result.Chip.SuspectsClone())
+	} else {
+		err = p.complete(ctx, v)
+	}
+	if err != nil || v.found == nil {
+		return ignoreStale(err)
+	}
+	return p.galleries.Sync(v.session.Tenant)
+}
+
+// isSearchStale reports whether the state refused a decision because its search is out of date.
+func isSearchStale(err error) bool {
+	var r proposal.RefusalError
+	return errors.As(err, &r) && r.Refusal == state.SearchAgain
+}
+
+// complete proposes the decision with all its supporting data.
+func (p *Pipeline) complete(ctx context.Context, v *verification) error {
+	c, row, r, by, found := v.caller, v.session, v.result, v.policy, cmp.Or(v.found, &faces.Result{})
+	u, _, err := p.store.Subject(row.Tenant, row.Subject)
+	if err != nil {
+		return err
+	}
+	d := records.Decision{Outcome: records.Outcome(r.Decision), Score: r.Score, Assurance: r.Assurance, Reasons: []records.Reason{},
+		Signals: r.Signals, Rules: r.Rules, Settings: by.Name(), Nearest: toCounterfactual(r.Turn), Models: r.Models, TimingsMS: r.TimingsMS}
+	d.Location = p.store.Here()
+	for _, e := range records.SortedEvidence(row.Evidence) {
+		if e.Refused == "" {
+			d.Evidence = append(d.Evidence, e.Id)
+		}
+	}
+	came := d.Outcome
+	if state.AwaitsRetake(row) { // the reviewer who requested the pictures decides
+		came = state.InReview
+	}
+	delisted, held, err := p.checkClearance(ctx, row, came, found.SameAs)
+	if err != nil {
+		return err
+	}
+	var listedFace string
+	if came != state.Rejected {
+		if listedFace, err = p.findListedFace(v); err != nil {
+			return err
+		}
+	}
+	if held || listedFace != "" {
+		came, d.Outcome, d.Nearest = state.InReview, state.InReview, nil
+	}
+	cmd := &command.Complete{Session: row.Id, Attempt: row.Attempt, Outcome: came, Searched: found.Searched, SearchedApplicants: found.SearchedApplicants,
+		Pack: v.pack.Ref.Name, KeepNs: int64(p.attempts.Keep), Result: &command.Result{Session: row.Id, Rules: r.Rules},
+		Observed: statistics.Observe(r.Signals, r.Score, time.Since(v.started)), CloneSuspected: r.Chip.SuspectsClone()}
+	cmd.DiscardFrames, cmd.DiscardSelfie = by.Settings.Discard.Frames, by.Settings.Discard.Selfie
+	if a := r.Assurance; a.Document != measurement.VisualCheck || a.Presence != ruleset.PresencePhoto {
+		cmd.Assurance, cmd.Presence, cmd.CloningExcluded = a.Document, a.Presence, a.IsCloningExcluded()
+	}
+	for _, reason := range r.Reasons {
+		d.Reasons = append(d.Reasons, records.Reason{Rule: reason.Rule, Signal: reason.Signal, Outcome: records.Outcome(reason.Outcome),
+			Class: reason.Class, Text: reason.Text, Customer: reason.Customer})
+		cmd.Reasons = append(cmd.Reasons, reason.Code)
+	}
+	if held {
+		d.Reasons, cmd.Reasons = append(d.Reasons, heldReason()), append(cmd.Reasons, screening.HitReason)
+	}
+	if cmd.SameFaceAs = listedFace; listedFace != "" {
+		d.Reasons, cmd.Reasons = append(d.Reasons, listedFaceReason()), append(cmd.Reasons, state.ReasonSameFace)
+	}
+	if cmd.Alerts, err = r.Screening.AlertRecords(u, row.Id); err != nil {
+		return err
+	}
+	if cmd.Result.Summary, err = records.SealJSON(u, records.Place("results", "summary", row.Id), d); err != nil {
+		return err
+	}
+	detail := records.Detail{Document: r.Document, Face: &r.Face, Likeness: r.Likeness, Screening: r.Screening, Print: r.Print,
+		Chip: r.Chip, Challenge: r.Challenge, EarlierSession: r.EarlierSession, Outlines: records.Outlines{}}
+	for in, pages := range r.Outlines {
+		detail.Outlines[state.EvidenceIn(row, slotOf(in)).GetId()] = pages
+	}
+	if cmd.Result.Detail, err = records.SealJSON(u, records.Place("results", "detail", row.Id), detail); err != nil {
+		return err
+	}
+	before := &records.History{}
+	if state.AwaitsRetake(row) {
+		if before, err = p.store.History(u, row.Tenant, row.Id); err != nil {
+			return err
+		}
+	}
+	identities := screening.AddQuery(nil, r.Holder)
+	for _, q := range append(measurement.OtherHolderQueries(r.Document), before.Queries...) {
+		identities = screening.AddQuery(identities, q)
+	}
+	if cmd.Identity, err = screening.SealIdentities(u, row.Id, identities...); err != nil {
+		return err
+	}
+	if cmd.Identity != nil || came == state.Approved && !state.IsReauthentication(row) { // which has no name to screen
+		cmd.Screened = r.Screening.Versions()
+	}
+	switch {
+	case came == state.Approved:
+		cmd.SameAs, cmd.Delisted = found.SameAs, delisted
+	case held, listedFace != "":
+		if cmd.Triage, err = p.policies.HitTriage(row.Tenant, screening.HitReason); err != nil {
+			return err
+		}
+		cmd.Triage.Second = cmd.Triage.Second || policy.EncodeTriage(r.Triage).GetSecond()
+	case came == state.InReview:
+		cmd.Triage = policy.EncodeTriage(r.Triage)
+	}
+	if len(r.Template.Vector) > 0 && state.VerifiesPerson(row) {
+		if cmd.Template, err = faces.SealTemplates(u, row.Id, r.Template, v.probe.Second()); err != nil {
+			return err
+		}
+		cmd.Template.Document = v.document
+	}
+	events, err := p.auditEvents(c, u, row, r, by, came, cmd.Reasons)
+	if err != nil {
+		return err
+	}
+	for _, code := range before.Reasons {
+		if state.IsHitReason(code) && !slices.Contains(cmd.Reasons, code) {
+			cmd.Reasons = append(cmd.Reasons, code) // new pictures do not clear a hit
+		}
+	}
+	if _, err = p.store.Propose(ctx, c, command.Type_COMPLETE, cmd, nil, events...); err == nil {
+		p.countFinished(row.Tenant, came)
+	}
+	return err
+}
+
+func toCounterfactual(t *ruleset.Counterfactual) *records.Counterfactual {
+	if t == nil {
+		return nil
+	}
+	return &records.Counterfactual{Outcome: records.Outcome(t.Outcome), Changes: t.Changes}
+}

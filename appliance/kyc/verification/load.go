@@ -1,0 +1,102 @@
+package verification
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// load reserves memory for the evidence and reads it. For a specimen tenant it loads nothing, because the
+// pictures were recognised when they were uploaded.
+func (p *Pipeline) load(ctx context.Context, v *verification) (err error) {
+	if v.caller.Test == state.SpecimenTenant {
+		return nil
+	}
+	start := time.Now()
+	size := evidenceSize(v.session)
+	if err := p.store.Memory.Acquire(ctx, size); err != nil {
+		return err
+	}
+	v.reserved = size
+	if v.evidence, err = p.loadEvidence(ctx, v.session); err != nil {
+		return err
+	}
+	p.observeSince(v, "gather", start)
+	p.metrics.AddPictureBytes(size)
+	return nil
+}
+
+// evidenceSize returns the memory to reserve for a session's evidence.
+func evidenceSize(row *command.Session) (size int64) {
+	for _, e := range row.Evidence {
+		size += e.Size
+	}
+	return min(size, records.MaxEvidence())
+}
+
+// loadEvidence reads and decrypts a session's evidence.
+func (p *Pipeline) loadEvidence(ctx context.Context, row *command.Session) (*measurement.Evidence, error) {
+	expected, err := p.store.ExpectedIdentity(row)
+	if err != nil {
+		return nil, err
+	}
+	in := &measurement.Evidence{Expected: expected, Nonce: row.ChipNonce, CloneSuspected: row.CloneSuspected}
+	for _, e := range records.SortedEvidence(row.Evidence) {
+		// The challenge's frames were judged already. They must not count as uploaded frames, whose rules may reject.
+		if e.Refused != "" || e.Challenged && (e.Slot != state.SlotChallengeFace || !row.Challenge.GetPassed()) {
+			continue
+		}
+		b, err := p.store.ReadEvidence(ctx, row, e)
+		if err != nil {
+			return nil, err
+		}
+		if e.Challenged {
+			in.ChallengeFace = b
+			continue
+		}
+		switch e.Slot {
+		case state.SlotFront:
+			in.Document, in.DocumentID = b, e.Id+in.DocumentID
+		case state.SlotBack:
+			in.DocumentBack, in.DocumentID = b, in.DocumentID+e.Id
+		case state.SlotSelfie:
+			in.Selfie = b
+		case state.SlotChip:
+			if in.Chip, err = records.UnpackChip(b); err != nil {
+				return nil, err
+			}
+		default:
+			in.Frames = append(in.Frames, b)
+		}
+	}
+	return in, nil
+}
+
+// maxFetchAttempts lets each of seven nodes (state.MaxMembers) try to read the evidence. It is well below
+// suspectAttempt.
+const maxFetchAttempts = 7
+
+// handleUnreachable handles evidence that is incomplete here and cannot be fetched, for lack of space or
+// because its node is down. It moves the job to another node, at once the first time and later after a delay.
+// Once all nodes have tried, it defers the job.
+func (p *Pipeline) handleUnreachable(ctx context.Context, row *command.Session, cause error) error {
+	p.store.Log.Warn("the evidence of a verification is not available here now", "session", row.Id, "error", cause)
+	to := p.nodes.AssignOther()
+	if to == p.store.Node || row.Attempt > maxFetchAttempts {
+		return fmt.Errorf("%w: %w", jobs.ErrDeferred, cause)
+	}
+	if row.Attempt > 1 {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(jobs.DeferDelay):
+		}
+	}
+	return p.classifyError(ignoreStale(p.reassign(ctx, row, "evidence_unreached", to)))
+}

@@ -1,0 +1,118 @@
+package verification
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/face"
+	"gatehouse/engine/specimen"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// measure starts the models on the evidence.
+func (p *Pipeline) measure(ctx context.Context, v *verification) (*measurement.Run, error) {
+	active, err := p.policies.For(v.session.Tenant, v.pack.Calibration())
+	if err != nil {
+		return nil, err
+	}
+	verifier := p.verifier.WithLayouts(active.Layouts).WithEngine(v.pack.Engine).WithTrust(p.trust.Trust(ctx, v.session.Tenant))
+	if v.other != nil && v.other.Model() != v.pack.Model() {
+		verifier = verifier.WithSecond(v.other.Engine)
+	}
+	scope, err := p.scopeOf(v)
+	if err != nil {
+		return nil, err
+	}
+	verifier = verifier.WithScope(scope)
+	switch v.caller.Test {
+	case "":
+		return verifier.Start(ctx, *v.evidence)
+	case state.SpecimenTenant:
+		return p.simulate(verifier, v.session)
+	}
+	return verifier.WithSpecimenWaiver().Start(ctx, *v.evidence)
+}
+
+// search looks for the selfie's face in the tenant's galleries, leaving out the session's own subject.
+func (p *Pipeline) search(ctx context.Context, v *verification, run *measurement.Run) (err error) {
+	template, ok := run.Template()
+	if !ok {
+		return nil
+	}
+	v.probe = faces.Probe{Template: template, Calibration: &v.pack.Calibration().Match, Second: sync.OnceValue(func() face.Template {
+		second, err := run.Second()
+		if err != nil && ctx.Err() == nil {
+			p.store.Log.Warn("a face's second template is left to the recomputation", "session", v.session.Id, "pack", v.other.Ref.Name, "error", err)
+		}
+		return second
+	})}
+	start := time.Now()
+	v.found, err = p.galleries.Identify(ctx, v.session.Tenant, v.session.Subject, v.probe)
+	run.RecordSearch(time.Since(start))
+	return err
+}
+
+// screen compares the document's holder with the tenant's screening lists.
+func (p *Pipeline) screen(ctx context.Context, v *verification, run *measurement.Run) error {
+	if !state.NeedsDocument(v.session.Kind) {
+		return nil
+	}
+	holder, ok := run.Holder()
+	if !ok {
+		return nil // Run.Wait returns the cause
+	}
+	start := time.Now()
+	result, err := p.screening.Search(ctx, v.session.Tenant, v.session.Subject, holder...)
+	if err == nil && hasSpecimen(v.session, specimen.ScreeningAlert) && len(holder[0].Names) > 0 {
+		result = result.WithSimulatedAlert(v.session.Id, holder[0].Names[0])
+	}
+	if err == nil && result != nil {
+		err = p.store.State.View(func(v *state.View) error { result.Uncategorised = !v.SupportsHitCategories(); return nil })
+	}
+	run.RecordScreening(result, time.Since(start))
+	return err
+}
+
+// slowTime exceeds the 30 s that a request may wait for a decision, so the client gets a 202 and must poll.
+const slowTime = 35 * time.Second
+
+// errSimulatedFailure is returned for the specimen that asks for an internal error.
+var errSimulatedFailure = errors.New("simulated failure requested by a specimen")
+
+// hasSpecimen reports whether one of a session's accepted pictures is the specimen of an outcome.
+func hasSpecimen(row *command.Session, outcome string) bool {
+	return slices.ContainsFunc(row.Evidence, func(e *command.Evidence) bool { return e.Refused == "" && e.Specimen == outcome })
+}
+
+// simulate invents the measurements that a session's specimens stand for. The other steps run as usual.
+func (p *Pipeline) simulate(verifier *measurement.Verifier, row *command.Session) (*measurement.Run, error) {
+	var all []measurement.Specimen
+	frames := 0
+	for _, e := range records.SortedEvidence(row.Evidence) {
+		if e.Refused != "" || e.Challenged {
+			continue
+		}
+		one := measurement.Specimen{Input: inputOf(e.Slot), Name: e.Specimen}
+		if one.Input == measurement.Frame {
+			one.Index = frames
+			frames++
+		}
+		all = append(all, one)
+	}
+	switch {
+	case hasSpecimen(row, specimen.Failed):
+		return nil, errSimulatedFailure
+	case hasSpecimen(row, specimen.Slow) && p.store.Now().Before(time.Unix(0, row.SubmittedNs).Add(slowTime)):
+		return nil, fmt.Errorf("%w: simulated delay requested by a specimen", jobs.ErrDeferred)
+	}
+	return verifier.Simulate(row.Id, all)
+}

@@ -1,0 +1,67 @@
+package measurement
+
+import "gatehouse/appliance/kyc/policy/ruleset"
+
+// Assurance states what evidence a decision is based on, so that a check of pictures is not mistaken for a
+// stronger check. Stronger evidence will add new values; the meaning of existing values never changes.
+type Assurance struct {
+	// Document names how the document was checked.
+	Document string `json:"document"`
+	// CloningExcluded says whether the chip has answered the session's challenge. It is nil unless Document is ChipCheck.
+	CloningExcluded *bool `json:"cloning_excluded,omitempty"`
+	// Presence names what shows that the person was there: one of ruleset.PresenceLevels, or NotChecked.
+	Presence string `json:"presence"`
+	// Waived lists the checks that failed and were waived by the operator.
+	Waived []string `json:"waived,omitempty"`
+}
+
+// These are the values of an Assurance.
+const (
+	VisualCheck   = "visual" // pictures of the document were checked
+	ChipCheck     = "chip"   // the issuer's signature proves the document's data and portrait
+	NotChecked    = "none"   // the kind of session has no document, or no selfie
+	SpecimenCheck = "specimen"
+	TestCSCA      = "test_csca" // the chip was signed under the test CSCA, whose key is public
+)
+
+// PictureAssurance returns the assurance of a decision that is based on uploaded pictures alone.
+func PictureAssurance() Assurance {
+	return Assurance{Document: VisualCheck, Presence: ruleset.PresencePhoto}
+}
+
+// IsCloningExcluded reports whether the chip is proven to be the original.
+func (a Assurance) IsCloningExcluded() bool { return a.CloningExcluded != nil && *a.CloningExcluded }
+
+// String describes the assurance for people. It passes on values that only a newer release knows.
+func (a Assurance) String() string {
+	document, presence := a.Document, a.Presence
+	switch {
+	case document == VisualCheck:
+		document = "visually"
+	case document == ChipCheck && a.IsCloningExcluded():
+		document = "by its chip (cloning excluded)"
+	case document == ChipCheck:
+		document = "by its chip (cloning not excluded)"
+	}
+	switch presence {
+	case ruleset.PresencePhoto:
+		presence = "an uploaded photograph"
+	case ruleset.PresenceAttended:
+		presence = "staff, who attended the customer"
+	case ruleset.PresenceChallenge:
+		presence = "a challenge in front of the camera"
+	}
+	text := "document checked " + document + ", presence from " + presence
+	if a.Document == NotChecked {
+		text = "no document, compared with the face on file, presence from " + presence
+	} else if a.Presence == NotChecked {
+		text = "document checked " + document + ", nothing shows who presented it"
+	}
+	for _, check := range a.Waived {
+		if check == TestCSCA {
+			check = "CSCA"
+		}
+		text += "; " + check + " check WAIVED"
+	}
+	return text
+}

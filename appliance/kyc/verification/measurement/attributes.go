@@ -1,0 +1,48 @@
+package measurement
+
+import (
+	"time"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine/document"
+)
+
+// Attributes returns the facts about a document and its holder that rules may use, as of day. It returns none
+// if the check digits fail, so that no rule decides on a misreading.
+func Attributes(d *document.Document, day time.Time) ruleset.Attributes {
+	f := d.UsableIdentity()
+	if f == nil {
+		return ruleset.Attributes{}
+	}
+	a := ruleset.Attributes{Age: age(f.Birth.ISO, day), Nationality: alpha3(f.Nationality), Issuer: alpha3(f.Issuer)}
+	if d.Type != document.Unknown || d.MRZ != nil { // A document that can be approved must pass the tenant's list of types.
+		a.DocumentType = d.Type
+	}
+	return a
+}
+
+// age returns the full years between a date of birth and a day, or nil if the year is unknown.
+// An unknown month or day counts as the latest possible one, so that nobody passes as older.
+func age(birth string, day time.Time) *int {
+	const yearLength = len("2006")
+	year, err := time.Parse("2006", birth[:min(len(birth), yearLength)])
+	if err != nil {
+		return nil
+	}
+	birthday := birth[yearLength:]
+	birthday += "-12-31"[len(birthday):]
+	years := day.Year() - year.Year()
+	if day.Format("-01-02") < birthday {
+		years = max(0, years-1)
+	}
+	return &years
+}
+
+// alpha3 returns the three-letter code of a country. Only Germany writes another in the MRZ
+// (Doc 9303-3, section 5).
+func alpha3(code string) string {
+	if code == "D" {
+		return "DEU"
+	}
+	return code
+}

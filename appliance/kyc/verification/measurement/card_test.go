@@ -1,0 +1,47 @@
+package measurement_test
+
+import (
+	"slices"
+	"testing"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/engine"
+	"gatehouse/engine/document"
+	"gatehouse/engine/enginetest"
+	"gatehouse/engine/specimen"
+)
+
+func TestLicenceGoesToReviewWithItsFields(t *testing.T) {
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
+	s, err := specimen.DrawCard(specimen.EULicence, specimen.Options{Seed: 7, Portrait: decoded(t, photo(t, "obama")), Today: today,
+		Font: enginetest.Asset(t, "OCRB.otf")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := verified(t, v, measurement.Evidence{Document: jpeg(t, scaled(s.Image, 1400)), Selfie: photo(t, "obama2"),
+		Expected: measurement.ExpectedIdentity{Name: s.Fields.GivenNames + " " + s.Fields.Surname, Birth: s.Fields.Birth.ISO}})
+	if r.Decision != ruleset.Review || !slices.Equal(reasons(r), []string{ruleset.MachineReadable}) || r.Reasons[0].Class != ruleset.NeedsReview {
+		t.Errorf("%s: %+v", r.Decision, r.Reasons)
+	}
+	if f := r.Document.Fields["number"]; f.Value != s.Fields.Number || !slices.Equal(f.Sources, []document.Source{document.FromPrint}) || r.Document.Trusted {
+		t.Errorf("number: %+v", f)
+	}
+	for _, name := range []string{ruleset.ExpectedName, ruleset.ExpectedBirth, ruleset.MinimumAge, ruleset.Unexpired, ruleset.NotPhotocopy,
+		ruleset.NotScreen, ruleset.Match} {
+		if got := signal(t, r, name); got.Status != engine.Passed {
+			t.Errorf("%+v", got)
+		}
+	}
+	if !slices.Contains(r.Assurance.Waived, measurement.SpecimenCheck) || !slices.Contains(r.Holder.Names, "EMEKA ZOLTOWSKA") {
+		t.Errorf("waived: %v; screened: %q", r.Assurance.Waived, r.Holder.Names)
+	}
+}
+
+func TestPassportWithoutItsMRZIsRetaken(t *testing.T) {
+	v := measurement.New(enginetest.Cached(t), rules(t), clock(today)).WithSpecimenWaiver()
+	r := verified(t, v, measurement.Evidence{Document: jpeg(t, cut(passport(t).Picture, 0, 0, 1, 0.72)), Selfie: photo(t, "obama2")})
+	if len(r.Reasons) != 1 || r.Reasons[0].Code != "document.unread" || r.Reasons[0].Class != ruleset.Retake {
+		t.Errorf("%+v", r.Reasons)
+	}
+}

@@ -1,0 +1,156 @@
+package measurement
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/screening/match"
+	"gatehouse/engine/document"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
+	"gatehouse/engine/recapture"
+)
+
+func (w *verification) measureDocument(ctx context.Context, in Evidence) error {
+	pages, err := w.decodePages(ctx, in)
+	if err != nil {
+		return err
+	}
+	if err := w.authenticateChip(in); err != nil {
+		return err
+	}
+	read, best, err := w.readPages(ctx, pages)
+	if err != nil {
+		return err
+	}
+	var sides []*side
+	for i, p := range pages {
+		s, err := w.analyseSide(ctx, p, read[i])
+		if err != nil {
+			return err
+		}
+		sides = append(sides, s)
+	}
+	mrzSide := sides[best]
+	w.document = mrzSide.document
+	portrait, err := w.checkSingleDocument(ctx, sides, mrzSide)
+	w.page = slices.Index(sides, portrait) + 1
+	for _, s := range sides {
+		w.hidden, w.cutOff = cmp.Or(w.hidden, s.hidden), w.cutOff || s.document.IsCutOff()
+	}
+	w.sides = w.locateParts(in, sides, mrzSide, portrait)
+	if err != nil {
+		return err
+	}
+	if portrait != nil {
+		w.checkRecapture(portrait)
+		w.back = findBack(sides, portrait, w.portrait)
+	}
+	w.holder <- append([]match.Query{w.holderQuery()}, OtherHolderQueries(w.document)...)
+	return w.measureChipPortrait(ctx)
+}
+
+// checkRecapture looks for the traces of a photocopy or a screen on the side with the portrait.
+func (w *verification) checkRecapture(s *side) {
+	defer w.clock.startStage("document")()
+	if r, ok := recapture.Examine(s.picture, s.document, w.portrait.face.Box); ok {
+		w.recaptured = &r
+	}
+}
+
+// locateParts returns the pictures that show each part of the document, as far as known.
+func (w *verification) locateParts(in Evidence, sides []*side, mrzSide, portrait *side) map[ruleset.Part][]Input {
+	if in.DocumentBack == nil {
+		return map[ruleset.Part][]Input{ruleset.Document: {DocumentFront}}
+	}
+	both := []Input{DocumentFront, DocumentBack}
+	parts := map[ruleset.Part][]Input{ruleset.Document: both}
+	for i, s := range sides {
+		at := both[i : i+1]
+		if mrzSide.document.MRZ != nil {
+			if s == mrzSide {
+				parts[ruleset.MRZSide] = at
+			}
+			if portrait == nil && (s == mrzSide) != hasMRZOnBack(mrzSide.document) { // the side that should have the portrait
+				parts[ruleset.PortraitSide] = at
+			}
+		}
+		if s.hidden != "" || s == mrzSide && s.document.MRZ != nil && len(s.document.MRZ.Hidden) > 0 {
+			parts[ruleset.HiddenSide] = append(parts[ruleset.HiddenSide], at...)
+		}
+		if s == portrait {
+			parts[ruleset.PortraitSide] = at
+		}
+		if s.document.Quality.IsBlurred() || s == portrait && w.portrait.defect == face.Blurred {
+			parts[ruleset.BlurredSide] = append(parts[ruleset.BlurredSide], at...)
+		}
+	}
+	return parts
+}
+
+// decodePages decodes the document's pages: two pictures, or one scan of one or two pages.
+func (w *verification) decodePages(ctx context.Context, in Evidence) ([]*picture.Picture, error) {
+	if in.DocumentBack == nil {
+		return timedDecode(w, DocumentFront, 0, func() ([]*picture.Picture, error) { return w.v.engine.DecodePages(ctx, in.Document) })
+	}
+	front, err := w.decode(ctx, DocumentFront, 0, in.Document)
+	if err != nil {
+		return nil, err
+	}
+	back, err := w.decode(ctx, DocumentBack, 0, in.DocumentBack)
+	return []*picture.Picture{front, back}, err
+}
+
+func (w *verification) readPages(ctx context.Context, pages []*picture.Picture) ([]*document.Document, int, error) {
+	defer w.clock.startStage("document")()
+	if w.reading == nil {
+		read, best, err := w.v.readSides(ctx, pages, w.signedMRZ())
+		if err != nil {
+			return nil, 0, err
+		}
+		w.reading = &reading{pages: read, best: best}
+		if signed := w.signedMRZ(); signed != nil {
+			w.reading.chip = read[best].CompareChip(signed)
+		}
+	}
+	return w.reading.pages, w.reading.best, nil
+}
+
+func (v *Verifier) readSides(ctx context.Context, pages []*picture.Picture, signedMRZ []string) ([]*document.Document, int, error) {
+	return v.engine.Documents.ReadSides(ctx, pages, document.Options{Today: v.now(), Text: document.TextCompared, Layouts: v.layouts, Chip: signedMRZ,
+		UIDAI: v.trust.UIDAI})
+}
+
+// Read reads the sides of a document as a verification does, and returns the reading of the one
+// with the most reliable MRZ.
+func (v *Verifier) Read(ctx context.Context, sides ...*picture.Picture) (*document.Document, error) {
+	read, best, err := v.readSides(ctx, sides, nil)
+	if err != nil {
+		return nil, err
+	}
+	return read[best], nil
+}
+
+// areDifferentDocuments reports whether two readings have valid MRZs with different numbers.
+func areDifferentDocuments(a, b *document.Document) bool {
+	return a.MRZ != nil && b.MRZ != nil && a.MRZ.Valid && b.MRZ.Valid && a.MRZ.Fields.Number != b.MRZ.Fields.Number
+}
+
+// checkLink checks that a portrait that the MRZ's position does not vouch for belongs to the same document: the printed data
+// beside it must have the MRZ's number or names.
+func (w *verification) checkLink(at *side) {
+	p, marks := w.document.Print, w.portrait.face.Landmarks
+	between := func(a, b face.Point) face.Point { return face.Point{(a[0] + b[0]) / 2, (a[1] + b[1]) / 2} }
+	switch {
+	case p == nil || at.document.IsLinkedTo(between(marks[0], marks[1]), between(marks[3], marks[4])):
+	case at.document.IsLinked():
+		w.unproven = "the card lies diagonally, or the face is not beside its printed name or number"
+	case w.document.Fields["number"].Agreement == document.Conflicts:
+		w.several = "the number beside the portrait differs from the MRZ's"
+	case len(w.document.Conflicts) > 0 || !p.Legible && !p.Sufficient: // These cases are reported by other signals.
+	default:
+		w.unproven = "neither the number nor the name beside the portrait matches the MRZ"
+	}
+}

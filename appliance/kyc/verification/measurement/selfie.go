@@ -1,0 +1,137 @@
+package measurement
+
+import (
+	"context"
+	"slices"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine/face"
+	"gatehouse/engine/picture"
+)
+
+// CheckSelfie checks a selfie on its own, by the rules that need no other input. It returns the reason for a
+// retake, or nil if none is needed or the full verification must decide. Errors: those of package picture for
+// an unreadable picture, and of ctx, the rules or the engine.
+func (v *Verifier) CheckSelfie(ctx context.Context, selfie []byte) (*ruleset.Reason, error) {
+	p, err := v.engine.Decode(ctx, selfie)
+	if err != nil {
+		return nil, err
+	}
+	found, err := v.engine.Faces.Detect(ctx, p)
+	if err != nil {
+		return nil, err
+	}
+	var who *alignedFace
+	if len(found) > 0 {
+		if who, err = align(p, found[0]); err != nil {
+			return nil, err
+		}
+	}
+	if err := v.assessVisibility(ctx, p, who); err != nil {
+		return nil, err
+	}
+	return v.retakeReason(ctx, len(found), who)
+}
+
+// retakeReason returns why a selfie must be retaken, given its number of faces and the largest one.
+func (v *Verifier) retakeReason(ctx context.Context, faces int, who *alignedFace) (*ruleset.Reason, error) {
+	l := &signalList{}
+	l.addSelfie(faces, who, 0)
+	d, err := v.policy.Rules.Subset(selfieOnlySignals()...).Decide(ctx, l.signals)
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(d.Reasons, func(r ruleset.Reason) bool { return r.Class == ruleset.Retake })
+	if i < 0 || d.Outcome == ruleset.Rejected {
+		return nil, nil
+	}
+	return &d.Reasons[i], nil
+}
+
+func (w *verification) measureSelfie(ctx context.Context, in Evidence) error {
+	p, err := w.decode(ctx, Selfie, 0, in.Selfie)
+	if err != nil {
+		return err
+	}
+	if err := w.findSelfieFace(ctx, p); err != nil || w.selfie == nil {
+		return err
+	}
+	w.picture = p
+	faces := w.v.engine.Faces
+	if w.second.start != nil {
+		w.second.start(p, w.selfie.face)
+	}
+	w.template <- w.selfie.template
+	done := w.clock.startStage("quality")
+	if w.quality, err = face.MeasureQuality(p, &w.selfie.face); err != nil {
+		return err
+	}
+	if err := w.v.assessVisibility(ctx, p, w.selfie); err != nil {
+		return err
+	}
+	done()
+	defer w.clock.startStage("liveness")()
+	l, err := faces.AssessLiveness(ctx, p, &w.selfie.face)
+	if err != nil {
+		return err
+	}
+	w.liveness = &l
+	if err := w.compareWithChallenge(ctx, in.ChallengeFace); err != nil {
+		return err
+	}
+	return w.fuseFrames(ctx, in.Frames)
+}
+
+// findSelfieFace detects and embeds the selfie's face, if there is one.
+func (w *verification) findSelfieFace(ctx context.Context, p *picture.Picture) error {
+	defer w.clock.startStage("face")()
+	found, err := w.v.engine.Faces.Detect(ctx, p)
+	if w.faces = len(found); err != nil || w.faces == 0 {
+		return err
+	}
+	w.selfie, err = w.embed(ctx, p, found[0])
+	return err
+}
+
+// fuseFrames averages liveness over the assessable frames, and counts the frames that show someone other than
+// the selfie.
+func (w *verification) fuseFrames(ctx context.Context, frames [][]byte) error {
+	faces := w.v.engine.Faces
+	assessed := []face.Liveness{*w.liveness}
+	for i, data := range frames {
+		p, err := w.decode(ctx, Frame, i, data)
+		if err != nil {
+			return err
+		}
+		found, err := faces.Detect(ctx, p)
+		if err != nil {
+			return err
+		}
+		if len(found) == 0 {
+			continue
+		}
+		who, err := w.embed(ctx, p, found[0])
+		if err != nil {
+			return err
+		}
+		if who == nil {
+			continue
+		}
+		w.frames++
+		c, err := faces.Compare(w.selfie.template, who.template)
+		if err != nil {
+			return err
+		}
+		if !c.Match && !c.Review && who.defect == "" && w.selfie.visibility.Defect() == "" {
+			w.otherPersonFrames++
+		}
+		l, err := faces.AssessLiveness(ctx, p, &found[0])
+		if err != nil {
+			return err
+		}
+		assessed = append(assessed, l)
+	}
+	fused := faces.FuseLiveness(assessed).With(w.selfie.visibility.Defect())
+	w.liveness = &fused
+	return nil
+}

@@ -1,0 +1,143 @@
+package measurement
+
+import (
+	"context"
+	"slices"
+
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/engine"
+	"gatehouse/engine/document"
+	"gatehouse/engine/face"
+)
+
+func (w *verification) buildResult() *Measurements {
+	r := Result{
+		Document: w.document, TimingsMS: w.clock.milliseconds(), Models: w.models(),
+		Face:      Face{Comparison: w.comparison, Faces: w.faces, Quality: w.quality, Liveness: w.liveness},
+		Screening: w.screened, Holder: w.holderQuery(), Assurance: PictureAssurance(), sides: w.sides,
+	}
+	if w.document != nil {
+		r.Print, r.Outlines = printedFields(w.document), w.outlines()
+	}
+	if w.portrait != nil && w.document != nil {
+		r.Face.Portrait, r.Face.Page = &w.portrait.face, w.page
+	}
+	if w.selfie != nil {
+		r.Face.Selfie, r.Template = &w.selfie.face, w.selfie.template
+	}
+	r.Signals = w.signals(r.TimingsMS)
+	if w.v.acceptSpecimens && waiveSpecimen(r.Signals) {
+		r.Assurance.Waived = []string{SpecimenCheck}
+	}
+	w.addChip(&r)
+	return &Measurements{work: w, result: r, policy: w.v.policy}
+}
+
+// Decide applies the rules. The search result is passed in last, because others may have been enrolled since
+// the first search. Decide does not change m, so it may be called again.
+func (m *Measurements) Decide(ctx context.Context, l *SearchResult) (*Result, error) {
+	r, w := m.result, m.work
+	r.Likeness = l
+	attributes := Attributes(w.document, w.v.now())
+	added := &signalList{slices.Clone(r.Signals)}
+	m.addPresenceSignals(added)
+	m.addKnownFace(added)
+	added.signals = m.policy.Presence.Apply(m.policy.Reevaluate(added.signals, attributes), m.presence.Origin)
+	if level := ruleset.Presence(added.signals); level != ruleset.PresencePhoto {
+		r.Assurance.Presence = level
+	}
+	r.Challenge = m.presence.Tries
+	m.addApplicantSignals(added)
+	if !m.standalone {
+		w.v.scope.addGallerySignals(added, l, r.TimingsMS["search"])
+		added.simulateMatches(m.simulatedMatches)
+	}
+	r.Signals = m.policy.WithConnectorAnswers(added.signals, m.answers, w.v.scope.Kind)
+	r.EarlierSession = m.earlierSession(r.Signals)
+	rules := m.policy.RulesFor(w.v.scope.Kind, attributes)
+	if m.standalone {
+		rules = rules.WithoutGallery()
+	}
+	d, err := rules.Decide(ctx, r.Signals)
+	if err != nil {
+		return nil, err
+	}
+	if r.Turn, err = rules.Counterfactual(ctx, r.Signals, d.Outcome); err != nil {
+		return nil, err
+	}
+	r.Decision, r.Reasons, r.Score, r.Rules, r.Triage = d.Outcome, d.Reasons, d.Score, d.RuleSet.String(), d.Triage
+	w.v.scope.limit(&r.Assurance)
+	return &r, nil
+}
+
+// Document returns the document as it was read.
+func (m *Measurements) Document() *document.Document { return m.work.document }
+
+// Portrait returns the document's portrait, or nil, and its page as in Face.
+func (m *Measurements) Portrait() (*face.Face, int) {
+	return m.result.Face.Portrait, m.result.Face.Page
+}
+
+// Comparison returns the comparison of portrait and selfie, or nil if either is missing.
+func (m *Measurements) Comparison() *face.Comparison { return m.work.comparison }
+
+func (w *verification) models() []Model {
+	var m []Model
+	for _, n := range w.v.engine.Networks() {
+		m = append(m, Model{n.Model.Name, n.Model.SHA256})
+	}
+	return m
+}
+
+// signals returns the measurements in reading order. They are kept longer than the evidence, so they contain
+// no name, number or date from the document.
+func (w *verification) signals(spent map[string]float64) []engine.Signal {
+	l := &signalList{}
+	if w.v.scope.hasDocument() {
+		w.addDocumentSignals(l, spent)
+		w.addPortraitSignals(l, spent)
+		w.addChipSignals(l, spent)
+	}
+	if w.v.scope.hasSelfie() {
+		w.addSelfieSignals(l, spent)
+		w.addMatchSignals(l, spent)
+	}
+	l.addScreening(w.screened)
+	return l.signals
+}
+
+// signalList collects signals.
+type signalList struct{ signals []engine.Signal }
+
+func (l *signalList) add(s engine.Signal) *engine.Signal {
+	l.signals = append(l.signals, s)
+	return &l.signals[len(l.signals)-1]
+}
+
+func status(passed bool) engine.Status {
+	if passed {
+		return engine.Passed
+	}
+	return engine.Failed
+}
+
+// addFact adds a boolean signal.
+func (l *signalList) addFact(name string, holds bool, took float64) *engine.Signal {
+	v := 0.0
+	if holds {
+		v = 1
+	}
+	return l.add(engine.Signal{Name: name, Value: &v, Unit: ruleset.Fact, Status: status(holds), Milliseconds: took})
+}
+
+func (l *signalList) addMeasured(name string, v, threshold float64, passed bool, took float64) *engine.Signal {
+	return l.add(engine.Signal{Name: name, Value: &v, Unit: ruleset.Lookup(name).Unit, Threshold: &threshold, Status: status(passed), Milliseconds: took})
+}
+
+func (l *signalList) addValue(name string, v float64, unit string, passed bool) {
+	l.add(engine.Signal{Name: name, Value: &v, Unit: unit, Status: status(passed)})
+}
+
+func (l *signalList) addMissing(name, note string) {
+	l.add(engine.Signal{Name: name, Status: engine.Unavailable, Note: note})
+}

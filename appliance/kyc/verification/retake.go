@@ -1,0 +1,109 @@
+package verification
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/policy/ruleset"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/picture"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// neededRetakes maps each slot that needs a new picture to its reason. It is empty if the session is rejected
+// anyway, if compliance must see these pictures, or if the tries are used up. askForBack means that the
+// cluster can wait for a side that was never sent.
+func neededRetakes(row *command.Session, r *measurement.Result, askForBack bool) map[string]string {
+	again := map[string]string{}
+	if !row.Retakes || r.Decision == ruleset.Rejected || r.Triage.Escalate {
+		return again
+	}
+	for _, reason := range r.Reasons {
+		if reason.Class != ruleset.Retake {
+			continue
+		}
+		for _, in := range r.Pictures(reason.Signal) {
+			slot := slotOf(in)
+			if !state.AcceptsSlot(row.Kind, slot) {
+				continue
+			}
+			unsent := state.EvidenceIn(row, slot) == nil
+			if again[slot] == "" && (records.TriesLeft(row, slot) > 0 || unsent && askForBack) {
+				again[slot] = reason.Code
+			}
+		}
+	}
+	return again
+}
+
+// requestRetakes returns the session to the client for new pictures. The session remembers a suspected clone, because the
+// client may replace the chip data too.
+func (p *Pipeline) requestRetakes(ctx context.Context, c access.Caller, row *command.Session, again map[string]string, spent time.Duration,
+	cloneSuspected bool) error {
+	slots := slices.Sorted(maps.Keys(again))
+	var events []*command.Event
+	for _, slot := range slots {
+		events = append(events, returnEvent(c, row, slot, again[slot]))
+	}
+	first := slots[0]
+	_, err := p.store.Propose(ctx, c, command.Type_RETURN, &command.Return{Session: row.Id, Attempt: row.Attempt,
+		Slot: first, Reason: again[first] + ":" + first, Retakes: again, ComputeMs: uint64(spent.Milliseconds()),
+		CloneSuspected: cloneSuspected}, nil, events...)
+	return err
+}
+
+// returnUnusable requests a replacement for an unusable picture.
+func (p *Pipeline) returnUnusable(ctx context.Context, c access.Caller, row *command.Session, refused *measurement.InputError) error {
+	slot := slotOf(refused.Input)
+	if refused.Input == measurement.Frame {
+		var frames []string
+		for _, e := range records.SortedEvidence(row.Evidence) {
+			if state.LookupSlot(e.Slot).Kind == state.FrameSlot && e.Refused == "" && !e.Challenged {
+				frames = append(frames, e.Slot)
+			}
+		}
+		slot = frames[refused.Index]
+	}
+	reason := cmp.Or(picture.Code(refused.Err), "picture_unusable")
+	if row.Retakes && records.TriesLeft(row, slot) > 0 {
+		return ignoreStale(p.requestRetakes(ctx, c, row, map[string]string{slot: reason}, 0, false))
+	}
+	e := returnEvent(c, row, slot, reason)
+	if records.TriesLeft(row, slot) == 0 { // no tries left, so the session fails
+		e.Action, e.Result = string(audit.SessionFail), string(audit.Failed)
+	}
+	_, err := p.store.Propose(ctx, c, command.Type_RETURN,
+		&command.Return{Session: row.Id, Attempt: row.Attempt, Slot: slot, Reason: reason + ":" + slot}, nil, e)
+	if err == nil && e.Action == string(audit.SessionFail) {
+		p.countFinished(row.Tenant, state.Failed)
+	}
+	return ignoreStale(err)
+}
+
+func returnEvent(c access.Caller, row *command.Session, slot, reason string) *command.Event {
+	e := proposal.Event(c, audit.SessionReturn, "session", row.Id)
+	e.Subject, e.Result, e.Reason, e.Facts = row.Subject, string(audit.Refused), reason, map[string]string{"slot": slot}
+	return e
+}
+
+func slotOf(in measurement.Input) string {
+	return map[measurement.Input]string{measurement.DocumentFront: state.SlotFront, measurement.DocumentBack: state.SlotBack,
+		measurement.Selfie: state.SlotSelfie}[in]
+}
+
+func inputOf(slot string) measurement.Input {
+	for _, in := range []measurement.Input{measurement.DocumentFront, measurement.DocumentBack, measurement.Selfie} {
+		if slotOf(in) == slot {
+			return in
+		}
+	}
+	return measurement.Frame
+}

@@ -1,0 +1,261 @@
+package session
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/cluster/replica"
+	"gatehouse/engine/chip"
+	"gatehouse/engine/picture/format"
+	"gatehouse/store/audit"
+	"gatehouse/store/blob"
+	"gatehouse/store/command"
+	"gatehouse/store/id"
+	"gatehouse/store/state"
+)
+
+// Upload is an incoming picture, or a reading of a chip.
+type Upload struct {
+	Session, Slot string
+	Type          string // declared by the client; may be empty
+	Digest        []byte // SHA-256 declared by the client; may be nil
+	Body          io.Reader
+	Chip          *chip.Files // in place of Body, for the chip's slot
+	// Repeated marks a possible retry. If the slot is filled, its picture must be identical.
+	Repeated bool
+}
+
+// content is an upload that its slot accepts so far.
+type content struct {
+	io.Reader
+	class string // media type
+	most  int64  // size limit in bytes
+}
+
+// openUpload checks what can be known of an upload before it is stored.
+func (s *Service) openUpload(c access.Caller, row *command.Session, up Upload) (*content, error) {
+	if err := CheckSlot(row.Kind, up.Slot); err != nil {
+		return nil, err
+	}
+	if state.LookupSlot(up.Slot).Kind == state.ChipSlot {
+		return s.packChip(c, row, cmp.Or(up.Chip, &chip.Files{}))
+	}
+	head := make([]byte, format.SniffLen)
+	n, err := io.ReadFull(up.Body, head)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return nil, err
+	}
+	class, most, err := s.checkFormat(up.Slot, up.Type, head[:n])
+	return &content{io.MultiReader(bytes.NewReader(head[:n]), up.Body), class, most}, err
+}
+
+// Put stores evidence in a slot. A picture is streamed. The evidence is encrypted and on disk before the
+// command that refers to it is proposed.
+func (s *Service) Put(ctx context.Context, c access.Caller, up Upload) (kept *command.Evidence, err error) {
+	row, err := s.store.Session(c.Tenant, up.Session)
+	if err != nil {
+		return nil, err
+	}
+	u, _, err := s.store.Subject(c.Tenant, row.Subject)
+	if err != nil {
+		return nil, err
+	}
+	t, err := s.store.TenantKey(c.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	in, err := s.openUpload(c, row, up)
+	if err != nil {
+		return nil, err
+	}
+	now := s.store.Now()
+	e := &command.Evidence{Id: id.New(id.Evidence, now, s.store.Rand), Slot: up.Slot, Class: in.class, AddedNs: now.UnixNano()}
+	sum := sha256.New()
+	ref, err := s.store.Copies.Put(ctx, u, records.BlobHeader(row, e), io.TeeReader(in, sum), in.most)
+	if errors.Is(err, blob.ErrTooLarge) {
+		return nil, tooLargeError(up.Slot, in.most)
+	}
+	if err != nil {
+		return nil, records.BlobProblem(err, up.Slot)
+	}
+	e.Blob, e.Stored, e.Size = ref.Name, ref.Stored, ref.Size
+	keep := false
+	defer func() {
+		if keep {
+			return
+		}
+		// Remove the orphaned blob. If that fails, the sweep collects it.
+		if left := s.store.Blobs.Remove(ref.Name); errors.Is(left, blob.ErrSync) {
+			err = errors.Join(err, left)
+		}
+	}()
+	digest := sum.Sum(nil)
+	if up.Digest != nil && !bytes.Equal(up.Digest, digest) {
+		return nil, problem.New(problem.DigestMismatch, "the body's SHA-256 does not match the Digest header").WithField("Digest")
+	}
+	// Key the hash with the tenant's key, so that the state does not reveal identical pictures.
+	if e.Request, err = t.BlindIndex("evidence", append(append([]byte(up.Session), up.Slot...), digest...)); err != nil {
+		return nil, err
+	}
+	added, err := records.EvidenceEvent(c, row, e)
+	if err != nil {
+		return nil, err
+	}
+	glance := up.Slot == state.SlotSelfie && row.Retakes && !IsSettled(row.State) && row.State != state.Submitted && records.TriesLeft(row, up.Slot) != 1
+	if c.Test == state.SpecimenTenant {
+		if err := s.recordSpecimen(ctx, row, e, glance); err != nil {
+			return nil, err
+		}
+	} else if glance {
+		e.Refused = s.precheckSelfie(ctx, row, e)
+	} else if c.Authn == access.ByTicket && (up.Slot == state.SlotFront || up.Slot == state.SlotBack) {
+		s.precheckDocument(ctx, row, e)
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_ADD_EVIDENCE, &command.AddEvidence{Session: row.Id, Evidence: e, Repeated: up.Repeated}, nil, added)
+	if err != nil {
+		var p *problem.Problem
+		keep = !errors.As(err, &p) // the outcome is unknown, so the command may still refer to the blob
+		return nil, s.explainRefusal(c, up, err)
+	}
+	keep = a.Id == e.Id
+	s.jobs.NotifyChanged(row.Id)
+	if _, err := s.store.RemoveBlobs(a.Blobs); err != nil {
+		return nil, err
+	}
+	if row, err = s.store.Session(c.Tenant, row.Id); err != nil {
+		return nil, err
+	}
+	for _, kept := range row.Evidence {
+		if kept.Id == a.Id {
+			return kept, nil
+		}
+	}
+	return nil, problem.New(problem.SessionClosed, "the evidence was replaced in the meantime")
+}
+
+// checkFormat returns the media type of a file that begins with head, and its size limit in bytes. declared is the
+// type that the client stated, if any.
+func (s *Service) checkFormat(slot, declared string, head []byte) (class string, most int64, err error) {
+	f, ok := format.Detect(head)
+	class = f.MediaType()
+	switch {
+	case len(head) == 0:
+		return "", 0, problem.New(problem.NotAPicture, "the body is empty").WithField(slot)
+	case !ok:
+		return "", 0, problem.New(problem.NotAPicture, "the body is not a %s picture", format.Names()).WithField(slot)
+	case declared != "" && !f.HasMediaType(declared):
+		return "", 0, problem.New(problem.BadMediaType, "the body is %s, but Content-Type says %s", class, declared).WithField(slot)
+	}
+	types, most := s.nodes.PictureLimits()
+	if !slices.Contains(types, class) {
+		return "", 0, problem.New(problem.BadMediaType, "a node of the cluster runs an earlier release, which reads no %s: until it is upgraded send %s",
+			class, format.JoinAlternatives(types)).WithField(slot)
+	}
+	return class, min(most, state.LookupSlot(slot).MaxBytes), nil
+}
+
+func tooLargeError(slot string, most int64) error {
+	return problem.New(problem.TooLarge, "the picture is too large").WithField(slot).WithLimit(fmt.Sprintf("%d bytes", most))
+}
+
+// explainRefusal returns a more specific error for a session that accepts no picture.
+func (s *Service) explainRefusal(c access.Caller, up Upload, err error) error {
+	row, unread := s.store.Session(c.Tenant, up.Session)
+	switch {
+	case unread != nil:
+	case errors.Is(err, problem.New(problem.SessionClosed, "")):
+		at := row.State
+		if at == state.InReview {
+			at = "in review"
+		}
+		return problem.New(problem.SessionClosed, "the session is already %s", at).WithAdvice("begin a new session for other pictures")
+	case state.EvidenceIn(row, up.Slot).GetChallenged():
+		return problem.New(problem.TriesUsedUp, "%s holds a frame of the challenge, which cannot be replaced", up.Slot).WithField(up.Slot).
+			WithAdvice("leave the frame out")
+	case errors.Is(err, problem.New(problem.TriesUsedUp, "")):
+		return problem.New(problem.TriesUsedUp, "%s", triesUsedText(up.Slot)).WithField(up.Slot).WithAdvice("begin a new session")
+	}
+	return err
+}
+
+// findEvidence returns evidence by slot or by ID. An ID also finds replaced evidence. It sees only the slots that fit.
+func (s *Service) findEvidence(row *command.Session, which string, fits func(state.Slot) bool) (*command.Evidence, error) {
+	all := row.Evidence
+	if id.Check(id.Evidence, which) == nil {
+		err := s.store.State.View(func(v *state.View) error {
+			c, err := v.Case(row.Tenant, row.Id)
+			if errors.Is(err, state.ErrNotFound) {
+				return nil
+			}
+			all = append(all, c.GetEarlier()...)
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	i := slices.IndexFunc(all, func(e *command.Evidence) bool {
+		return (e.Slot == which || e.Id == which) && fits(state.LookupSlot(e.Slot))
+	})
+	isFrame := state.LookupSlot(which).Kind == state.FrameSlot
+	if i < 0 && (records.IsSelfieDiscarded(row) && (which == state.SlotSelfie || isFrame) || isFrame && row.DiscardFrames && IsSettled(row.State)) {
+		return nil, problem.New(problem.NotFound, "the session has no %s: the tenant's settings have it discarded after the decision", which).
+			WithField("slot").WithAdvice("its decision can still be read")
+	}
+	if i < 0 && len(all) == 0 && IsSettled(row.State) {
+		return nil, problem.New(problem.NotFound,
+			"the session's pictures were deleted at the end of their retention period").WithField("slot").WithAdvice("its decision can still be read")
+	}
+	if i < 0 {
+		return nil, problem.New(problem.NotFound, "the session has no %s", which).WithField("slot")
+	}
+	return all[i], nil
+}
+
+// Evidence opens a picture by slot or ID. It records the access in the audit log before it returns.
+func (s *Service) Evidence(ctx context.Context, c access.Caller, session, which string) (*command.Evidence, *replica.Reader, error) {
+	return s.openEvidence(ctx, c, session, which, state.Slot.IsPicture)
+}
+
+func (s *Service) openEvidence(ctx context.Context, c access.Caller, session, which string,
+	fits func(state.Slot) bool) (*command.Evidence, *replica.Reader, error) {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, nil, err
+	}
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil {
+		return nil, nil, err
+	}
+	if row.State == state.Erased {
+		return nil, nil, problem.New(problem.SubjectErased, "the person was erased")
+	}
+	e, err := s.findEvidence(row, which, fits)
+	if err != nil {
+		return nil, nil, err
+	}
+	r, err := s.store.OpenEvidence(ctx, row, e)
+	if err != nil {
+		return nil, nil, err
+	}
+	seen := proposal.Event(c, audit.AccessEvidence, "evidence", e.Id)
+	seen.Facts = map[string]string{"session": row.Id, "slot": e.Slot}
+	if seen.ObjectSha256, err = hex.DecodeString(e.Blob); err == nil {
+		err = s.store.AuditAccess(ctx, c, row.Subject, seen)
+	}
+	if err != nil {
+		r.Close()
+		return nil, nil, err
+	}
+	return e, r, nil
+}

@@ -1,0 +1,111 @@
+package session
+
+import (
+	"context"
+	"io"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/kyc/verification/analysis"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine/picture"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Picture returns a slot's decoded picture, so that only pixels leave the node, never the uploaded bytes. The
+// pages of a scan are stacked vertically, and a chip gives its portrait. It records the access in the audit log before it returns.
+func (s *Service) Picture(ctx context.Context, c access.Caller, session, slot string) (*picture.Picture, error) {
+	if slot == state.SlotChip {
+		return s.chipPortrait(ctx, c, session)
+	}
+	pages, err := s.decodePages(ctx, c, session, slot)
+	if err != nil {
+		return nil, err
+	}
+	return picture.StackVertically(pages), nil
+}
+
+// Face returns the face cropped from the selfie or the document's portrait. All crops are upright and
+// aligned, with the eyes in the same place. It returns the problem NotFound if the verification found no face
+// there.
+func (s *Service) Face(ctx context.Context, c access.Caller, session string, portrait bool) (*picture.Picture, error) {
+	row, places, err := s.loadPlaces(ctx, c, session)
+	if err != nil {
+		return nil, err
+	}
+	found := places.Face
+	face, slot, page := found.Selfie, state.SlotSelfie, 0
+	if portrait {
+		face = found.Portrait
+		slot, page = records.PortraitPlace(row, found.Page)
+	}
+	if face == nil {
+		return nil, problem.New(problem.NotFound, "no face was found in the picture")
+	}
+	pages, err := s.decodePages(ctx, c, session, slot)
+	if err != nil {
+		return nil, err
+	}
+	if page >= len(pages) { // the picture was replaced since
+		return nil, problem.New(problem.NotFound, "no face was found in the picture")
+	}
+	return pages[page].CropPortrait(face.Landmarks[0], face.Landmarks[1]), nil
+}
+
+// decodePages decodes a picture's pages, within the memory budget shared with verifications.
+func (s *Service) decodePages(ctx context.Context, c access.Caller, session, slot string) ([]*picture.Picture, error) {
+	e, r, err := s.Evidence(ctx, c, session, slot)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	if e.Size > state.LookupSlot(e.Slot).MaxBytes {
+		return nil, problem.New(problem.Damaged, "the evidence in %s has an invalid size", slot)
+	}
+	if err := s.store.Memory.Acquire(ctx, e.Size); err != nil {
+		return nil, err
+	}
+	defer s.store.Memory.Release(e.Size)
+	b := make([]byte, e.Size)
+	if _, err := io.ReadFull(r, b); err != nil {
+		return nil, records.BlobProblem(err, slot)
+	}
+	pages, err := s.engine.DecodePagesForDisplay(ctx, b)
+	return pages, analysis.PictureProblem(err, slot)
+}
+
+// storedPlaces holds what a result says about where things are in the pictures.
+type storedPlaces struct {
+	Face struct {
+		Portrait, Selfie *struct {
+			Landmarks [5][2]float64 `json:"landmarks"`
+		}
+		Page int `json:"portrait_page"`
+	}
+	Outlines records.Outlines
+}
+
+// loadPlaces returns a session with the places in its result, which are empty if there is no result.
+func (s *Service) loadPlaces(ctx context.Context, c access.Caller, session string) (*command.Session, *storedPlaces, error) {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return nil, nil, err
+	}
+	places := new(storedPlaces)
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil || row.Outcome == "" || row.State == state.Erased {
+		return row, places, err
+	}
+	u, _, err := s.store.Subject(row.Tenant, row.Subject)
+	if err != nil {
+		return nil, nil, err
+	}
+	var result *command.Result
+	if err := s.store.State.View(func(v *state.View) (err error) { result, err = v.Result(row.Tenant, row.Id); return err }); err != nil {
+		return nil, nil, err
+	}
+	if err := records.OpenJSON(u, records.Place("results", "detail", row.Id), result.Detail, places); err != nil {
+		return nil, nil, records.DamagedError(err, "the result of session "+row.Id)
+	}
+	return row, places, nil
+}

@@ -1,0 +1,86 @@
+// Package session creates verification sessions, collects their evidence, submits them and shows
+// their results. Package verification verifies and decides them.
+//
+// Evidence is on the disk before the command that names it is proposed, and every access to
+// personal data is in the audit log before any of it is returned.
+package session
+
+import (
+	"sync/atomic"
+	"time"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/faces"
+	"gatehouse/appliance/kyc/models/packs"
+	"gatehouse/appliance/kyc/policy"
+	"gatehouse/appliance/kyc/policy/trust"
+	"gatehouse/appliance/kyc/screening"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/appliance/kyc/verification/jobs"
+	"gatehouse/appliance/kyc/verification/measurement"
+	"gatehouse/appliance/kyc/verification/records"
+	"gatehouse/engine"
+)
+
+// TTL is the lifetime of an unsubmitted session, as the product's requirements specify.
+const TTL = 30 * time.Minute
+
+// Nodes describes the cluster nodes that sessions are submitted to.
+type Nodes interface {
+	// Assign returns the node that gets the next job.
+	Assign() string
+	// PictureLimits returns the media types and the size in bytes that all nodes accept.
+	PictureLimits() (types []string, limit int64)
+}
+
+// Config holds the dependencies of a Service.
+type Config struct {
+	Store     *records.Store
+	Engine    *engine.Engine // only decodes
+	Models    packs.Source
+	Verifier  *measurement.Verifier
+	Policies  *policy.Manager
+	Trust     *trust.Service
+	Galleries *faces.Manager
+	Screening *screening.Service
+	Jobs      *jobs.Pool
+	Pipeline  *verification.Pipeline
+	Nodes     Nodes
+	Metrics   verification.Metrics
+}
+
+// Service manages sessions. It is safe for concurrent use.
+type Service struct {
+	store     *records.Store
+	engine    *engine.Engine
+	models    packs.Source
+	verifier  *measurement.Verifier
+	policies  *policy.Manager
+	trust     *trust.Service
+	galleries *faces.Manager
+	allHits   *screening.Service
+	jobs      *jobs.Pool
+	pipeline  *verification.Pipeline
+	nodes     Nodes
+	metrics   verification.Metrics
+	prechecks atomic.Int32 // running checks of arriving pictures
+}
+
+// New returns a service.
+func New(c Config) *Service {
+	return &Service{store: c.Store, engine: c.Engine, models: c.Models, verifier: c.Verifier, policies: c.Policies, galleries: c.Galleries,
+		allHits: c.Screening, jobs: c.Jobs, pipeline: c.Pipeline, nodes: c.Nodes, metrics: c.Metrics, trust: c.Trust}
+}
+
+// NewIdempotency returns the idempotency record for a request, or nil if it has no key.
+func (s *Service) NewIdempotency(c access.Caller, key *string, request [32]byte) (*proposal.Idempotency, error) {
+	if key == nil {
+		return nil, nil
+	}
+	t, err := s.store.TenantKey(c.Tenant)
+	if err != nil {
+		return nil, err
+	}
+	return proposal.NewIdempotency(t, *key, request)
+}

@@ -1,0 +1,132 @@
+package session
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"gatehouse/appliance/base/access"
+	"gatehouse/appliance/base/problem"
+	"gatehouse/appliance/base/proposal"
+	"gatehouse/appliance/kyc/verification"
+	"gatehouse/store/audit"
+	"gatehouse/store/command"
+	"gatehouse/store/state"
+)
+
+// Submit queues a session for the workers. It returns once the submission is committed.
+func (s *Service) Submit(ctx context.Context, c access.Caller, session string, idem *proposal.Idempotency) error {
+	return s.submit(ctx, c, session, idem, false)
+}
+
+// SubmitAdmitted submits a session that Admit has just admitted. It skips load shedding, because the pictures
+// are already uploaded.
+func (s *Service) SubmitAdmitted(ctx context.Context, c access.Caller, session string) error {
+	return s.submit(ctx, c, session, nil, true)
+}
+
+func (s *Service) submit(ctx context.Context, c access.Caller, session string, idem *proposal.Idempotency, admitted bool) error {
+	row, err := s.store.Session(c.Tenant, session)
+	if err != nil {
+		return err
+	}
+	if row.State == state.Erased {
+		return problem.New(problem.SubjectErased, "the person was erased")
+	}
+	asItIs := state.AwaitsStaff(row) // staff may leave unusable pictures to a reviewer
+	if row.State == state.Collecting && row.BackMissing != "" && !asItIs {
+		return problem.New(problem.EvidenceMissing, "the other side of the card is missing").WithField(state.SlotBack).WithAdvice("upload it as " +
+			state.SlotBack + " and submit again")
+	}
+	if again := Retakes(row); row.Retakes && len(again) > 0 && !asItIs {
+		return problem.New(problem.EvidenceMissing, "the picture in %s must be taken again", again[0].Slot).WithField(again[0].Slot)
+	}
+	batch := verification.IsLowPriority(c.Test, row.Batch)
+	if !admitted {
+		if err := s.shedLoad(c, row.Batch); err != nil {
+			return err
+		}
+	}
+	release, err := s.jobs.Reserve(c.Tenant, batch)
+	if err != nil {
+		return overloadedError(s.jobs.RetryAfter(batch))
+	}
+	defer release()
+	e := proposal.Event(c, audit.SessionSubmit, "session", row.Id)
+	e.Subject = row.Subject
+	p := &command.Submit{Session: row.Id, Node: s.nodes.Assign()}
+	if state.IsReauthentication(row) {
+		if p.MaxReauthentications, err = s.maxReauthentications(c.Tenant); err != nil {
+			return err
+		}
+	}
+	a, err := s.store.Propose(ctx, c, command.Type_SUBMIT, p, idem, e)
+	if errors.Is(err, problem.New(problem.EvidenceMissing, "")) {
+		return explainMissing(row, err)
+	}
+	if err != nil || a.Replay != nil {
+		return err
+	}
+	if row, err = s.store.Session(c.Tenant, session); err != nil {
+		return err
+	}
+	return s.pipeline.Enqueue(row)
+}
+
+// CheckNotErased fails if the session's subject was erased. A repeated request must then
+// fail like a new one.
+func (s *Service) CheckNotErased(ctx context.Context, c access.Caller, session string) error {
+	if err := s.store.Cluster.Read(ctx); err != nil {
+		return err
+	}
+	row, err := s.store.Session(c.Tenant, session)
+	if err == nil {
+		_, err = s.store.SubjectKey(c.Tenant, row.Subject)
+	}
+	return err
+}
+
+// explainMissing returns an error that names the evidence a session lacks.
+func explainMissing(row *command.Session, err error) error {
+	for _, slot := range state.RequiredSlots(row.Kind) {
+		i := slices.IndexFunc(row.Evidence, func(e *command.Evidence) bool { return e.Slot == slot })
+		if i < 0 {
+			return problem.New(problem.EvidenceMissing, "the session has no %s", slot).WithField(slot)
+		}
+		if row.Evidence[i].Refused != "" {
+			return problem.New(problem.EvidenceMissing, "the %s could not be used", slot).WithField(slot).WithAdvice("upload another picture and submit again")
+		}
+	}
+	return err // the evidence arrived meanwhile
+}
+
+func overloadedError(after time.Duration) error {
+	p := problem.New(problem.Overloaded, "all workers are busy; try again in %d s", int(math.Ceil(after.Seconds())))
+	p.After = after
+	return p
+}
+
+// Admit checks whether a submission would be accepted, before its evidence is uploaded.
+func (s *Service) Admit(c access.Caller, batch bool) error {
+	if err := s.checkQuota(c.Tenant); err != nil {
+		return err
+	}
+	if line := verification.IsLowPriority(c.Test, batch); s.jobs.Full(c.Tenant, line) {
+		return overloadedError(s.jobs.RetryAfter(line))
+	}
+	return s.shedLoad(c, batch)
+}
+
+// shedLoad refuses a session that would wait too long. It exempts batch sessions, which nobody waits for, and
+// clients of the first release, which rely on a long queue.
+func (s *Service) shedLoad(c access.Caller, batch bool) error {
+	if batch || c.First {
+		return nil
+	}
+	if after, slow := s.jobs.ShouldShed(c.Tenant, verification.IsLowPriority(c.Test, batch)); slow {
+		return overloadedError(after)
+	}
+	return nil
+}

@@ -1,0 +1,16 @@
+package assets
+
+import "embed"
+
+//go:embed built/fonts
+var fonts embed.FS
+
+// Font returns the embedded font file with the given name, or ErrAsset if it is damaged. Fonts are not of type
+// Asset, so that a program that needs only them does not link the models and libraries.
+func Font(name string) ([]byte, error) {
+	b, err := fonts.ReadFile("built/fonts/" + name)
+	if err != nil {
+		return nil, err
+	}
+	return verified("fonts/"+name, b)
+}
